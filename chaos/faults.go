@@ -86,6 +86,8 @@ func possible(kind string) bool {
 		return fromRelease()
 	case "traitor":
 		return *size >= 5
+	case "clock-step", "clock-drift":
+		return !*restores || *size > 2 // until the restored node votes, one clock is the majority
 	case "bridge":
 		return *size >= 3
 	}

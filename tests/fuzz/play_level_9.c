@@ -8,7 +8,9 @@
 #include "play.h"
 #include "wire/wire.h"
 
-#define NONCES 40 /* more than a name has room for */
+#define NONCES 40    /* more than a name has room for */
+#define SUSPENDS 201 /* values of the first byte */
+#define RESTORES 202
 
 static void nonce_of(uint8_t out[CA_NONCE_LEN], unsigned n)
 {
@@ -88,7 +90,7 @@ void make_level_9(struct play *p, struct buf *out)
 	} names[] = {{CA_REVOKE_NAMESPACE, "app"},
 	    {CA_REVOKE_IDENTITY, "spiffe://" DOMAIN "/ns/app/sa/web"},
 	    {CA_REVOKE_POD, "pod-1"}};
-	unsigned name = pick(p, 3), lifted = pick(p, 4);
+	unsigned first = read_u8(&p->r), name = first % 3, lifted = pick(p, 4);
 	uint8_t ids[3][BLOCK_ID_LEN];
 	struct ca_admin c = {
 	    .kind = lifted > 0 ? CA_ADMIN_LIFT_BLOCK : CA_ADMIN_REVOKE,
@@ -105,9 +107,9 @@ void make_level_9(struct play *p, struct buf *out)
 	nonce_of(env.nonce, pick(p, NONCES));
 	for (unsigned i = 0; i < lifted; i++)
 		nonce_of(ids[i], pick(p, NONCES));
-	if (rarely(p))
+	if (first == SUSPENDS)
 		c = suspension(p);
-	if (c.kind == CA_ADMIN_LIFT_SUSPENSION && c.u.suspend.n == 0) {
+	if (first == RESTORES) {
 		if (!restoring(p, &c, out))
 			return;
 		env.chain = span_of(p->view->chain, SHA256_LEN);
@@ -120,18 +122,26 @@ void make_level_9(struct play *p, struct buf *out)
 /* ---- What was reached ---- */
 
 static bool reached[2][2]; /* by whether it was journaled, and refused */
+static bool suspended, restored;
 
 void level_9_count(const struct ca_entry *en, bool refused)
 {
 	if (en->kind == CA_ADMIN &&
 	    lift_by_ids(en->u.admin.commands, en->u.admin.commands_n) != NULL)
 		reached[en->offline_ms != 0][refused] = true;
+	if (en->kind != CA_ADMIN || refused)
+		return;
+	suspended |= en->u.admin.commands->kind == CA_ADMIN_SUSPEND;
+	restored |= ca_restore_in(&en->u.admin) != NULL;
 }
 
 int level_9_missing(void)
 {
-	int missing = 0;
+	int missing = !suspended + !restored;
 
+	if (missing > 0)
+		(void)fprintf(stderr, "no %s was applied\n",
+		    suspended ? "restore" : "suspension");
 	for (int i = 0; i < 4; i++) {
 		if (reached[i / 2][i % 2])
 			continue;

@@ -20,6 +20,7 @@
 #define OTHERWISE "docs/runbooks/lost-volume.md#if-it-cannot-be-restored"
 #define COMMIT_MS 15000
 #define ASK_AGAIN_MS 1000
+#define CLOCK_AHEAD_MS 20000
 
 static const json_t *member_row(const json_t *status, uint64_t id)
 {
@@ -95,6 +96,24 @@ static enum code check_others(
 	    "volumes are lost, see " OTHERWISE);
 }
 
+/* No other voter checks the times that a survivor logs, and the log's time
+ * never goes back. */
+static enum code check_clock(
+    const struct session *s, const struct ca_restore *r, struct err *e)
+{
+	uint64_t there_ms = output_number(s->local, "clock_ms");
+	uint64_t here_ms = clock_unix_ms();
+
+	if (r->survivor == 0 || there_ms <= here_ms + CLOCK_AHEAD_MS)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "the clock of node %llu is %llu s ahead of this machine's, and a "
+	    "log that ran ahead would stop issuance: correct the one that is "
+	    "wrong",
+	    (unsigned long long)r->survivor,
+	    (unsigned long long)((there_ms - here_ms) / 1000));
+}
+
 enum code restoring_check(struct session *s, const struct ca_view *v,
     const struct ca_restore *r, struct err *e)
 {
@@ -106,7 +125,8 @@ enum code restoring_check(struct session *s, const struct ca_view *v,
 		return ca_restore_check_lost(v, r, e);
 	if ((rc = restoring_find(s, lost, &row, e)) != E_OK ||
 	    (rc = check_gone(s, lost, row, e)) != E_OK ||
-	    (rc = check_others(s, r, e)) != E_OK)
+	    (rc = check_others(s, r, e)) != E_OK ||
+	    (rc = check_clock(s, r, e)) != E_OK)
 		return rc;
 	return ca_restore_check_lost(v, r, e);
 }

@@ -446,6 +446,7 @@ enum code status_get(struct exchange *x, struct err *e)
 		json_u64(grpc_subscribers(SDS_ROOTCA)), "federated",
 		json_u64(grpc_subscribers(SDS_FEDERATED))));
 	json_set(o, "signed_index", json_u64(newest.head.index));
+	json_set(o, "clock_ms", json_u64(clock_unix_ms()));
 	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "warnings", warnings_json(s, x->view));
 	json_set(o, "changed_clusters", changed_clusters_json(s, x->view));

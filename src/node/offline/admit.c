@@ -283,8 +283,7 @@ static enum code take_revocation(
 			return rc;
 		o->admitted = n->proposals.last_id;
 		r->did.revoked = o->preview.added;
-		if (suspended_follow(n))
-			publish_refresh(n);
+		publish_offline_crls(n);
 	}
 	enforce_now(n);
 	return E_OK;

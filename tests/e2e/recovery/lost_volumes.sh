@@ -67,6 +67,8 @@ must "its seal key rotates" eval 'node_stop west && echo "  previous_file: $T/fo
 expect 1 "the former key no longer opens the copy" 'does not open' q member restore west --seal-key former.seal --dry-run
 must "its volume is lost" loses_volume west east
 restore_words west
+behind() { preload_make skew && clock_step -600 && SKEW_FILE=$T/clock LD_PRELOAD=$B/tests/skew.so "$@"; }
+expect 1 "a survivor whose clock is ahead does not go on alone" 'clock of node 1 is [0-9]+ s ahead' behind q "${restore[@]}"
 transcript restore 0 "${restore[@]}"
 check "until the new node runs, the trust domain is degraded" wait_for 10 verdict_is degraded
 expect 0 "status says why" 'node 3 \(west\) is restored, but does not run yet' q status
@@ -117,6 +119,9 @@ must "the witness node's volume is lost" loses_volume third east
 expect 1 "new RSA keys get no issuer while a member lacks their copy" 'must hold a copy of the new RSA keys' \
 	q issuer rotate east --key rsa2048 "${phrase[@]}"
 check "it needs no seal key" q member restore third --data third
+must "the root changes before it starts" eval 'q root rotate "${phrase[@]}" && q root rotate --force "${phrase[@]}"'
+expect 1 "a repeat says how to go on" 'made before the root changed.*delete the directory' q member restore third --data third
+must "which works" eval 'rm -r third && q member restore third --data third'
 node_start third
 check "and votes again" is_back third
 

@@ -91,6 +91,13 @@ for n in east south; do check "$n accepts the till at once" accepts $n till; don
 check "all is well again" wait_for 20 verdict_is healthy
 check "the report has no suspended issuer" prints_no '>suspended<' report_of after
 
+must "west's node is away, and suspended" eval 'certifies west bag west && node_stop west && q issuer suspend west --force --yes'
+q revoke "$(serial bag)" >/dev/null 2>&1
+expect 1 "no lift lets in what was revoked meanwhile" 'lacks revoked certificates' q issuer suspend west --lift
+must "that node returns" eval 'node_start west && node_wait west'
+check "and the lift follows its CRL" wait_for 20 q issuer suspend west --lift
+check "so that certificate stays refused" fails_with 'certificate revoked' accepts east bag
+
 # ---- What it outlasts ----
 
 must "west is suspended again" q issuer suspend west --force --yes --out saved.pem
@@ -111,6 +118,7 @@ check "the till stays refused under the new root" stays 2 refuses east till
 must "west's node is removed" q member remove west
 must "and stops" node_stop west
 check "the removal does not end it" stays 1 refuses east till
+expect 1 "and neither does a lift for its cluster" 'add --node ID' q issuer suspend west --lift
 must "its issuers are revoked" q issuer revoke west "${phrase[@]}"
 check "the till is revoked now" wait_for 20 fails_with 'certificate revoked' accepts east till
 check "which ends the suspension" wait_for 20 json_of '.suspended == [] and all(.advice[]; .kind != "suspended")' status

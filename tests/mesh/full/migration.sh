@@ -17,57 +17,6 @@ cd "$T/reader" && mkdir "$T/calls" || exit
 PLAN=(--kube-context primary --remote-context remote)
 declare -A APP=([primary]=cart [remote]=till)
 
-# It answers with its name, and notes each answer of its peer in $T/calls/NAME.
-caller_new() { # cluster name peer
-	kubectl --context "$1" --namespace shop apply -f - <<E
-{apiVersion: v1, kind: ServiceAccount, metadata: {name: $2}}
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: $2}
-spec:
-  selector: {matchLabels: {app: $2}}
-  template:
-    metadata: {labels: {app: $2}}
-    spec:
-      serviceAccountName: $2
-      terminationGracePeriodSeconds: 10
-      volumes: [{name: calls, hostPath: {path: $T/calls}}]
-      containers:
-      - name: c
-        image: localhost/busybox:1
-        volumeMounts: [{name: calls, mountPath: /calls}]
-        lifecycle: {preStop: {sleep: {seconds: 5}}}
-        command:
-        - sh
-        - -c
-        - |
-          trap exit TERM
-          echo $2 >index.html && httpd -p 8000
-          while sleep 0.5; do
-            echo \`date +%T; timeout 10 wget -qO- http://$3:8000/ 2>&1\` >>/calls/$2
-          done
-E
-}
-
-handshakes_force() {
-	kubectl --context primary --namespace shop apply -f - <<E
-apiVersion: networking.istio.io/v1
-kind: DestinationRule
-metadata: {name: handshakes}
-spec: {host: "*.shop.svc.cluster.local", trafficPolicy: {connectionPool: {http: {maxRequestsPerConnection: 1}}}}
-E
-}
-
-# Both make five more calls, and all since the last look were answered.
-no_call_failed() {
-	local file
-	for file in "$T"/calls/{cart,till}; do
-		wait_for 30 awk "END { exit NR < $(wc -l <"$file") + 5 }" "$file" && mv "$file" "$file.seen" || return
-	done
-	exits 1 grep -vE '^\S+ (cart|till)$' "$T"/calls/*.seen
-}
-
 restarts() { # cluster namespace deployment
 	kubectl --context "$1" --namespace "$2" rollout restart "deployment/$3" &&
 		kubectl --context "$1" --namespace "$2" rollout status --timeout=120s "deployment/$3"

@@ -7,10 +7,10 @@
 #include <fcntl.h>
 
 static const struct fake_route routes[] = {
-    {"GET /v1/status", 200, "{}"},
     {"GET /v1/view", 200, VIEW},
     {"POST /v1/admin", 200, APPLIED},
     {"GET /v1/join", 200, "{\"pending\":[]}"},
+    {"GET /v1/status", 200, "{}"},
     {NULL, 0, NULL},
 };
 
@@ -69,7 +69,7 @@ TEST(lists_are_tables)
 			   "issuer CRL URL      -\n"
 			   "issuer AIA URL      -\n"
 			   "issuer policies     -\n"
-			   "key copies          no\n"},
+			   "key copies          -\n"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {

@@ -131,6 +131,16 @@ TEST(a_suspension_is_a_finding_where_it_is_not_known_to_work)
 	row_is("ztunnel", "quorate unknown");
 }
 
+TEST(a_node_that_cannot_be_restored_is_a_finding)
+{
+	f.status = json_pack("{s:i, s:[{s:i, s:s, s:s}]}", "level", 9,
+	    "members", "id", 2, "cluster", "far", "restorable", "yes");
+	finds("");
+	change(json_array_get(json_object_get(f.status, "members"), 0),
+	    "{'restorable':'seal-key-on-volume'}");
+	finds("restore");
+}
+
 TEST(a_ztunnel_pod_that_is_not_yet_replaced_counts)
 {
 	add(f.mesh.ztunnels, ZTUNNEL);

@@ -132,6 +132,6 @@ TEST(a_holder_keeps_each_earlier_file_once_while_there_is_room)
 	for (size_t i = 1; i < KEY_COPY_FILES_MAX; i++)
 		HOLDS(key_copy_add_file(&full, span_of(filler, 10 + i)));
 	key_copy_keep_files(&full, buf_span(&earlier));
-	assert_int_equal(get_u16be(full.p + full.len - 3), 1);
+	assert_int_equal(full.p[full.len - 2], 1); /* the last one's length */
 	MUST(key_copy_read(&source, buf_span(&full), &err));
 }
