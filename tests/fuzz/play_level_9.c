@@ -62,6 +62,7 @@ static struct ca_admin restore(struct play *p)
 
 	heir->id = nearly(p, v->nodes[v->nodes_n - 1].id + 1);
 	heir->log_key[0] = heir->mesh_key[0] = read_u8(&p->r);
+	c.force = pick(p, 2) == 1;
 	return c;
 }
 

@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
-#include "node/issuance/publish.h"
 
 /* Between a certificate's end and its CRL's, for the time that signing takes.
  */
@@ -283,7 +282,7 @@ static enum code take_revocation(
 			return rc;
 		o->admitted = n->proposals.last_id;
 		r->did.revoked = o->preview.added;
-		publish_offline_crls(n);
+		n->next.duty_ms = 0; /* a suspension is published at once */
 	}
 	enforce_now(n);
 	return E_OK;
