@@ -17,7 +17,8 @@ masked() {
 		-e 's/\b[0-9a-f]{12,}\b/ID/g; s/log index [0-9]+/log index N/; s/due in [0-9]+ [a-z]+/due in DURATION/' \
 		-e 's|tokens/[A-Za-z0-9]{6}\b|token|; s/(acknowledge|log entry|log skip) [0-9]+/\1 N/g' \
 		-e 's/issuer of [a-z]+ \(node [0-9]+\) expires/issuer of CLUSTER (node N) expires/' \
-		-e 's/expires in [0-9]+ [a-z]+/expires in DURATION/; s/clock is [0-9]+ ms/clock is N ms/'
+		-e 's/expires in [0-9]+ [a-z]+/expires in DURATION/; s/clock is [0-9]+ ms/clock is N ms/' \
+		-e 's/\([0-9]+[a-z] ago\)/(DURATION ago)/'
 }
 
 matches_file() { # file name

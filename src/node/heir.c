@@ -21,8 +21,9 @@ static enum code ask_one(const struct datadir *p, const char *dir,
 	} else if (said.approved) {
 		*got = WITHOUT_COPY;
 		rc = err_set(e, E_UNAVAILABLE,
-		    "the restore is approved, but no node that answers has a "
-		    "copy of the lost node's keys: start the other nodes");
+		    "the restore is approved, but no node has handed out the "
+		    "lost node's keys: wait until quorate status shows that "
+		    "the others run and have merged their journals");
 	} else if (rc == E_OK || rc == E_UNAUTH) {
 		*got = UNAPPROVED;
 		rc = err_set(e, E_UNAVAILABLE,

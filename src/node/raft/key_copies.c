@@ -211,6 +211,7 @@ void key_copies_run(struct node *n)
 	if (self == NULL)
 		return;
 	tidy(n);
+	atomic_store(&n->key_copies.withheld, offline_revocations(n) > 0);
 	if (is_on(n) && self->has_issuer && !n->key_copies.fetched)
 		(void)!fetch_own(
 		    n, NULL); /* a signer that is away is reported */
@@ -392,6 +393,7 @@ void key_copies_hand_out(void *ctx, const struct ca_view *v,
 	char name[NAME_SIZE];
 
 	if (heir->heir_of != 0 && !heir->removed &&
+	    !atomic_load(&n->key_copies.withheld) &&
 	    read_file(n->dir, name_of(name, v, heir->id), &held, &file, &copy,
 		NULL) == E_OK &&
 	    held.holder != heir->id &&

@@ -7,6 +7,8 @@
 #ifndef QUORATE_NODE_RAFT_KEY_COPIES_H
 #define QUORATE_NODE_RAFT_KEY_COPIES_H
 
+#include <stdatomic.h>
+
 #include "ca/ca.h"
 #include "ca/model/restorable.h"
 #include "wire/wire.h"
@@ -34,6 +36,10 @@ struct key_copies {
 	bool fetched;
 	struct buf own; /* empty: the seal key is on the volume */
 	uint8_t sum[SHA256_LEN];
+	/* An heir's first CRL would omit the revocations in this node's
+	 * journal, which the lost node's last one may list.  Any thread reads
+	 * it. */
+	atomic_bool withheld;
 	uint64_t tidied_index; /* the view's trust_index at that time */
 };
 

@@ -95,10 +95,11 @@ static enum code read_order(struct survivor *s, struct err *e)
 {
 	struct ca_entry *en = calloc(1, sizeof(*en));
 	struct wire_memory *mem = NULL;
-	enum code rc =
-	    en == NULL ? err_nomem(e)
-		       : wire_entry_decode(buf_span(&s->entry), en, &mem, e);
+	enum code rc;
 
+	if (en == NULL)
+		return err_nomem(e);
+	rc = wire_entry_decode(buf_span(&s->entry), en, &mem, e);
 	if (rc == E_OK && en->kind == CA_ADMIN &&
 	    ca_restore_in(&en->u.admin) != NULL)
 		s->lost = ca_restore_in(&en->u.admin)->lost;
