@@ -15,7 +15,7 @@ restore_turn() {
 }
 
 figure_restore() {
-	local i records=${RECORDS:-100000} restore
+	local i records=${RECORDS:-100000} restore worst
 	# shellcheck source=tests/restoring.sh
 	. "$ROOT/tests/restoring.sh"
 	world_new
@@ -23,6 +23,6 @@ figure_restore() {
 		node_join west "$(sealed west)" 2>/dev/null && is_back west >/dev/null || exit 1
 	fill "$records" east west
 	for ((i = 0; i < RUNS; i++)); do restore_turn || exit 1; done >"$T/turns"
-	figure restore "$(jq -sc --argjson records "$records" \
-		'{$records, worst_votes_ms: (map(.votes_ms) | max)}' "$T/turns")" <"$T/turns"
+	worst=$(jq -sc --argjson records "$records" '{$records, worst_votes_ms: (map(.votes_ms) | max)}' "$T/turns")
+	figure restore "$worst" <"$T/turns"
 }

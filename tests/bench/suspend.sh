@@ -23,14 +23,15 @@ suspend_turn() {
 }
 
 figure_suspend() {
-	local i
+	local i worst
 	# shellcheck source=tests/mesh/lib.sh
 	. "$ROOT/tests/mesh/lib.sh"
+	# shellcheck disable=SC2119 # it needs the usual peers
 	peers_need
 	world_new
 	offline_east && node_join west 2>/dev/null && q_all policy set --offline-window 72h >/dev/null &&
 		QUORATE_SERVER=$(at east) distance_envoy east 8001 >/dev/null || exit 1
 	for ((i = 0; i < RUNS; i++)); do suspend_turn || exit 1; done >"$T/turns"
-	figure suspend "$(jq -sc --arg envoy "$(readlink "$PEER/envoy")" \
-		'{$envoy, worst_ms: (map(.refused_ms) | max)}' "$T/turns")" <"$T/turns"
+	worst=$(jq -sc --arg envoy "$(readlink "$PEER/envoy")" '{$envoy, worst_ms: (map(.refused_ms) | max)}' "$T/turns")
+	figure suspend "$worst" <"$T/turns"
 }

@@ -49,7 +49,7 @@ must "the administrators opt in" approved policy set --key-copies yes
 check "the primary's node knows that both can be restored" wait_for 10 all_restorable primary
 check "and so does the remote's" wait_for 10 all_restorable remote
 expect 0 "status says so" '^Every node can be restored' q status
-transcript restore-dry-run 0 member restore remote --seal-key remote.seal --dry-run
+transcript member-restore-dry-run 0 member restore remote --seal-key remote.seal --dry-run
 expect 1 "another seal key does not open the copy" 'does not open the copy' q member restore remote --seal-key primary.seal --dry-run
 expect 1 "a node that runs is not restored" 'was running' q member restore remote --data new --seal-key remote.seal
 must "a backup" q snapshot save backup

@@ -28,7 +28,7 @@ TEST(another_tools_word_is_a_usage_error_that_names_the_command)
 	    {"backup file", "did you mean snapshot save?"},
 	    {"help backup", "did you mean snapshot save?"},
 	    {"version -o json", "takes no options"},
-	    {"restore", "did you mean snapshot restore?"},
+	    {"restore", "did you mean member restore or snapshot restore?"},
 	    {"rotate", "did you mean issuer rotate or root rotate?"},
 	    {"unblock shop/cart", "did you mean revoke --lift?"},
 	    {"cert revoke 4a0b", "did you mean quorate revoke?"},
