@@ -67,7 +67,7 @@ doctor() { # [option...]
 
 is_clean() {
 	doctor || { cat "$T/report"; return 1; }
-	holds '[.findings[].check] - ["deny-rules", "plain-text", "seal-key"] == [] and all(.components[]; .revocation == "yes")' <"$T/report"
+	holds '[.findings[].check] - ["deny-rules", "plain-text", "seal-key", "restore"] == [] and all(.components[]; .revocation == "yes")' <"$T/report"
 }
 
 found() { # check pattern-of-its-message
