@@ -62,9 +62,8 @@ static void print_members(FILE *f, const json_t *status)
 		return;
 	(void)fputc('\n', f);
 	if (off == n) {
-		(void)fputs(
-		    "No node can be restored if it loses its volume: see "
-		    "docs/runbooks/lost-volume.md.\n",
+		(void)fputs("No node can be restored after a lost volume: see "
+			    "docs/runbooks/lost-volume.md.\n",
 		    f);
 		return;
 	}
