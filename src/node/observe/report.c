@@ -279,9 +279,12 @@ static void heir_alarms(const struct node *n, struct front_status *out)
 		if (one->heir_of != 0 && !one->removed && !m->reachable &&
 		    strcmp(m->state, "voter") != 0)
 			alarm(out, ALARM_voter_unreachable,
-			    "node %llu (%s) is restored, but does not run yet%s",
+			    "node %llu (%s) is restored, but does not run "
+			    "yet%s",
 			    (unsigned long long)m->id, m->cluster,
-			    one->has_issuer ? ", so no CRL can list a new revocation of its certificates" : "");
+			    one->has_issuer ? ", so no CRL can list a new "
+					      "revocation of its certificates"
+					    : "");
 	}
 }
 
