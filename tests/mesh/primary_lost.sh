@@ -63,6 +63,7 @@ check "the new primary certifies its own workloads" key_from primary new
 check "which till serves" wait_for 30 served new
 
 refused_throughout
-same "every block of the runbook was run, but the one of primary_stolen.sh" \
-	"$(($(grep -c '^```sh$' "$THEFT_RUNBOOK") - 1))" "$(sort -u "$T/typed" | grep -cF "$THEFT_RUNBOOK")"
+same "every block of the runbook was run, but those for a stolen primary, which primary_stolen.sh runs" \
+	"$(sed '/^## Cut off a stolen primary/,/^## /d' "$THEFT_RUNBOOK" | grep -c '^```sh$')" \
+	"$(sort -u "$T/typed" | grep -cF "$THEFT_RUNBOOK")"
 finish
