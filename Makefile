@@ -114,6 +114,17 @@ $(patsubst %.c,$(B)/obj/%.o,$(shell grep -rl --include=*.c QUORATE_VERSION src t
 # The page's files and the runbooks are in it.
 $(patsubst %.c,$(B)/obj/%.o,$(call files_in,src/front,browser.c)): $(call files_in,src/page docs/runbooks,*)
 
+# The command writes the chart and Istio's files, so they are in it: src/cli/install/deploy.h.
+DEPLOYED := $(sort $(wildcard deploy/istio/* deploy/helm/quorate/*.* deploy/helm/quorate/*/*))
+$(B)/gen/deploy.c: tools/embed.sh $(DEPLOYED) $(sort $(dir $(DEPLOYED)))
+	@mkdir -p $(@D)
+	@echo "  GEN   $@"
+	@tools/embed.sh $(DEPLOYED) >$@.new && mv $@.new $@
+$(B)/obj/gen/deploy.o: $(B)/gen/deploy.c src/cli/install/deploy.h
+	@mkdir -p $(@D)
+	@$(CC) $(ALL_CFLAGS) -c -o $@ $<
+$(call lib,cli): $(B)/obj/gen/deploy.o
+
 # Generated protobuf code: included by src/wire only, compiled without our
 # warnings.
 GEN := $(B)/gen/quorate.pb-c

@@ -294,6 +294,9 @@ const struct ca_polled *ca_view_polled(
  * which signed where in the log it took over: who trusts any of them may trust
  * the last. */
 bool ca_view_had_root(const struct ca_view *v, const uint8_t sum[SHA256_LEN]);
+/* Would Genesis be taken with this policy, and so many administrators? */
+enum code ca_policy_check(
+    const struct ca_policy *p, size_t admins, struct err *e) MUST_CHECK;
 /* The upstreams that there are, of the root and then of the next or previous
  * one.  Returns how many. */
 size_t ca_view_upstreams(

@@ -13,9 +13,10 @@ enum cli_exit {
 	EXIT_USAGE = 2,
 	EXIT_UNKNOWN = 3, /* of the outcome */
 	EXIT_NOBODY = 4,  /* done, and it met no certificate */
-	EXIT_PROBLEMS = 5 /* doctor ran, and found some */
+	EXIT_PROBLEMS = 5, /* doctor ran, and found some */
+	EXIT_WAITING = 6   /* apply has steps left that it cannot take now */
 };
-#define CLI_EXITS (EXIT_PROBLEMS + 1)
+#define CLI_EXITS (EXIT_WAITING + 1)
 
 /* What it means when an option is repeated with different values. */
 enum cli_kind {
@@ -143,6 +144,10 @@ int cli_exit_of(enum code rc);
 const char *cli_value(const struct cli_args *a, const char *name);
 /* The i-th value of an option that may be repeated, or NULL. */
 const char *cli_nth(const struct cli_args *a, const char *name, size_t i);
+/* Adds an option, unless the value is NULL or the option has it already.  Both
+ * texts are borrowed.  E_INVAL: there is no room. */
+enum code cli_add(struct cli_args *a, const char *name, const char *value,
+    struct err *e) MUST_CHECK;
 bool cli_flag(const struct cli_args *a, const char *name);
 /* The value of an option that must be there; E_INVAL (usage). */
 enum code cli_need(const struct cli_args *a, const char *name, const char **out,

@@ -26,6 +26,7 @@ static const char *const statuses[CLI_EXITS] = {
     [EXIT_UNKNOWN] = "outcome unknown",
     [EXIT_NOBODY] = "succeeded, but no certificate matched",
     [EXIT_PROBLEMS] = "doctor found problems",
+    [EXIT_WAITING] = "apply has steps left, and names who must take the next",
 };
 
 /* ---- Parts ---- */

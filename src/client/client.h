@@ -79,6 +79,8 @@ enum code client_call(struct client *c, const struct client_request *r,
 enum code client_call_at(struct client *c, size_t server,
     const struct client_request *r, struct client_answer *out,
     struct err *e) MUST_CHECK;
+/* PEM: the trusted roots; with root_sha256, empty until a server has shown it. */
+struct span client_root(const struct client *c);
 size_t client_servers(const struct client *c);
 const char *client_server_name(const struct client *c, size_t server);
 

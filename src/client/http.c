@@ -232,6 +232,11 @@ enum code client_need_root(
 	return rc;
 }
 
+struct span client_root(const struct client *c)
+{
+	return buf_span(&c->root);
+}
+
 /* ---- Failover ---- */
 
 /* A node that is cut off does not know an operator who was added since.  Only

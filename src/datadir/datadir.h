@@ -94,11 +94,13 @@ struct datadir_founder {
 	char name[CA_NAME_MAX + 1];
 	const char *dir;  /* the operator directory to create, or NULL */
 	struct span spki; /* without a directory: their public key */
+	uint32_t roles;   /* besides admin */
 };
 
 struct datadir_init {
 	const char *trust_domain, *cluster, *data_dir, *admin_dir;
 	const char *operator_name;
+	uint32_t operator_roles; /* besides admin */
 	enum key_place root_place, operator_place;
 	const struct datadir_founder *founders; /* at most CA_FOUNDERS_MAX */
 	size_t founders_n;
@@ -120,6 +122,9 @@ struct datadir_init {
 	struct span recovery_cluster;
 	bool key_copies, name_constraints;
 	struct ca_issuer_exts issuer_exts;
+	/* NULL: datadir_first_policy().  Otherwise it must agree with the fields
+	 * above. */
+	const struct ca_policy *policy;
 	uint32_t level; /* its feature level; 0: the newest */
 	uint64_t now_ms;
 	/* Where the first node is elsewhere, and data_dir NULL: it is told for
@@ -129,6 +134,15 @@ struct datadir_init {
 	    struct join_request *out, struct buf *token, struct err *e);
 	void *ctx;
 };
+/* E_INVAL: it is too short to seal a root key. */
+enum code datadir_check_passphrase(
+    struct span passphrase, struct err *e) MUST_CHECK;
+/* The defaults, with what p says. */
+struct ca_policy datadir_first_policy(const struct datadir_init *p);
+/* A new cluster.  for_istio: it may also ask for istio-system, where gateways
+ * and istiods run. */
+struct ca_cluster datadir_new_cluster(const char *name, bool for_istio);
+
 struct datadir_made {
 	uint8_t root_sha256[SHA256_LEN];
 	char server[300]; /* host:port of the HTTPS API */

@@ -142,7 +142,7 @@ void founders_enter(const struct founders *f, const struct datadir_init *p,
 			.spki = buf_span(&f->each[i].spki),
 			.place = p->founders[i].dir != NULL ? PLACE_FILE
 							    : PLACE_UNKNOWN,
-			.roles = CA_ROLE_ADMIN};
+			.roles = CA_ROLE_ADMIN | p->founders[i].roles};
 }
 
 enum code founders_place(

@@ -117,7 +117,7 @@ static uint32_t first_level(const struct datadir_init *p)
 	return p->level == 0 ? ca_level_max() : p->level;
 }
 
-static struct ca_policy first_policy(const struct datadir_init *p)
+struct ca_policy datadir_first_policy(const struct datadir_init *p)
 {
 	return (struct ca_policy){
 	    .version = 1,
@@ -135,6 +135,16 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 	    .name_constraints = p->name_constraints,
 	    .issuer_exts = p->issuer_exts,
 	};
+}
+
+struct ca_cluster datadir_new_cluster(const char *name, bool for_istio)
+{
+	return (struct ca_cluster){.name = span_str(name),
+	    .audiences = {span_str("istio-ca")},
+	    .audiences_n = 1,
+	    .keys_by_node = true,
+	    .namespaces = {span_str("*"), span_str("istio-system")},
+	    .namespaces_n = for_istio ? 2 : 0};
 }
 
 static enum code make_node(struct first *f, struct err *e)
@@ -202,25 +212,18 @@ static enum code make_genesis(struct first *f, struct err *e)
 	g->op = (struct ca_operator){
 	    .name = span_str(f->p->operator_name),
 	    .spki = buf_span(&f->operator_spki),
-	    .roles = CA_ROLE_ADMIN,
+	    .roles = CA_ROLE_ADMIN | f->p->operator_roles,
 	};
 	if (level >= CA_LEVEL_1_2) {
 		g->root_place = f->p->root_place;
 		g->op.place = f->p->operator_place;
 	}
 	founders_enter(&f->founders, f->p, g);
-	g->cluster.name = span_str(f->p->cluster);
-	g->cluster.audiences[0] = span_str("istio-ca");
-	g->cluster.audiences_n = 1;
-	g->cluster.keys_by_node = true;
-	if (f->p->ask != NULL) { /* the chart's: it is there for Istio */
-		g->cluster.namespaces[0] = span_str("*");
-		g->cluster.namespaces[1] = span_str("istio-system");
-		g->cluster.namespaces_n = 2;
-	}
+	g->cluster = datadir_new_cluster(f->p->cluster, f->p->ask != NULL);
 	for (size_t i = 0; i < f->issuers.n; i++)
 		g->issuers[g->issuers_n++] = buf_span(&f->issuers.der[i]);
-	g->policy = first_policy(f->p);
+	g->policy =
+	    f->p->policy != NULL ? *f->p->policy : datadir_first_policy(f->p);
 	g->node = f->node;
 	if (level > CA_LEVEL_1_0)
 		g->level =
@@ -395,7 +398,8 @@ static enum code write_data(struct first *f, struct err *e)
 /* No node could apply a Genesis with another one. */
 static enum code window_check(const struct datadir_init *p, struct err *e)
 {
-	uint64_t most_s = CA_LEAF_LIFE_MAX_S - first_policy(p).ttl_max_s;
+	uint64_t most_s =
+	    CA_LEAF_LIFE_MAX_S - datadir_first_policy(p).ttl_max_s;
 
 	if (p->offline_window_s == 0)
 		return E_OK;
@@ -414,6 +418,15 @@ static enum code window_check(const struct datadir_init *p, struct err *e)
 	return E_OK;
 }
 
+enum code datadir_check_passphrase(struct span passphrase, struct err *e)
+{
+	if (passphrase.len >= DATADIR_PASSPHRASE_MIN)
+		return E_OK;
+	return err_set(e, E_INVAL,
+	    "the root passphrase has %zu characters, expected at least %d",
+	    passphrase.len, DATADIR_PASSPHRASE_MIN);
+}
+
 /* Appends the public key of a pending root key to pending_spki. */
 static enum code init_check(
     const struct datadir_init *p, struct buf *pending_spki, struct err *e)
@@ -425,11 +438,8 @@ static enum code init_check(
 	if (rc != E_OK)
 		return rc;
 	if (p->root_key.uri == NULL && !p->pending &&
-	    p->passphrase.len < DATADIR_PASSPHRASE_MIN)
-		return err_set(e, E_INVAL,
-		    "the root passphrase has %zu characters, expected at "
-		    "least %d",
-		    p->passphrase.len, DATADIR_PASSPHRASE_MIN);
+	    (rc = datadir_check_passphrase(p->passphrase, e)) != E_OK)
+		return rc;
 	if (p->operator_name[0] == '\0' ||
 	    strlen(p->operator_name) > CA_NAME_MAX)
 		return err_set(e, E_INVAL,

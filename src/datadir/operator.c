@@ -9,6 +9,7 @@
 
 static const char *const files[] = {"operator.key", "operator.pem", "root.pem",
     "trust-domain", "servers", OPERATOR_SERVERS_SEEN};
+#define ROOT_PEM 2
 #define FILES (sizeof(files) / sizeof(files[0]))
 
 static enum code write_files(
@@ -18,6 +19,8 @@ static enum code write_files(
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < FILES && rc == E_OK; i++) {
+		if (data[ROOT_PEM].len == 0 && data[i].len == 0)
+			continue;
 		rc = fs_join(path, sizeof(path), dir, files[i], e);
 		if (rc == E_OK)
 			rc = fs_create(path, data[i], i == 0 ? 0600 : 0644, e);
@@ -40,6 +43,8 @@ static enum code take_key(const struct operator_token_key *from, EVP_PKEY **key,
 
 	if (from->key != NULL && EVP_PKEY_up_ref(from->key) == 1) {
 		*key = from->key;
+		if (from->uri == NULL)
+			return pki_key_to_pem(file, *key, e);
 		return buf_add_str(file, from->uri) ? E_OK : err_nomem(e);
 	}
 	rc = pki_key_new(CA_KEY_P256, key, e);

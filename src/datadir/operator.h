@@ -7,7 +7,7 @@
 #include "pki/pki.h"
 
 /* A key that stays in a token (PKCS#11), and the URI of it that its file holds
- * instead.  NULL: there is none; the key is made, and the file holds it. */
+ * instead.  Without a URI the file holds the key, which is made if it is NULL. */
 struct operator_token_key {
 	EVP_PKEY *key;
 	const char *uri;
@@ -16,6 +16,7 @@ struct operator_token_key {
 struct operator_folder {
 	const char *name; /* the operator's */
 	struct operator_token_key key;
+	/* Without root_pem and servers, the folder waits for its trust domain. */
 	struct span trust_domain, root_pem;
 	struct span servers;      /* HOST:PORT, one a line */
 	const char *root_key_dir; /* for OPERATOR_KEY_DIR; NULL: no such file */

@@ -296,6 +296,16 @@ static bool policy_check(
 	return witnesses_check(p, out);
 }
 
+enum code ca_policy_check(
+    const struct ca_policy *p, size_t admins, struct err *e)
+{
+	struct ca_result result = {0};
+
+	return policy_check(p, admins, &result)
+		   ? E_OK
+		   : err_set(e, E_INVAL, "%s", result.why);
+}
+
 /* ---- Commands ---- */
 
 /* Nobody signs with its issuers any more. */

@@ -9,10 +9,12 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "cli/approval/against_file.h"
 #include "cli/approval/review.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/change/order_optional.h"
 #include "cli/change/restoring.h"
+#include "cli/domain/directory.h"
 #include "cli/session/servers_expected.h"
 #include "cli/change/signers.h"
 #include "cli/term/output.h"
@@ -156,6 +158,7 @@ static enum code tell_signed(struct cli_args *a, const struct request *r,
 {
 	size_t n = request_signatures(r);
 	uint32_t wanted = request_wanted(r);
+	const char *file = cli_value(a, "-f");
 
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:O, s:O, s:I, s:I, s:b, s:o*}",
@@ -168,8 +171,10 @@ static enum code tell_signed(struct cli_args *a, const struct request *r,
 	if (!yes) {
 		if (may_sign(r, a->session))
 			(void)fprintf(a->out,
-			    "Dry run. To sign, run: quorate sign %s --yes\n",
-			    path);
+			    "Dry run. To sign, run: quorate sign %s%s%s "
+			    "--yes\n",
+			    path, file != NULL ? " -f " : "",
+			    file != NULL ? SHELL_WORD(file) : "");
 		else
 			(void)fputs("Dry run. A signature of yours would add "
 				    "nothing to it.\n",
@@ -182,7 +187,11 @@ static enum code tell_signed(struct cli_args *a, const struct request *r,
 	    : request_envelope(r)->commands->kind == CA_ADMIN_REVOKE_ISSUER
 		? "When the workloads are ready,"
 		: "Now");
-	if (!request_is_recovery(r))
+	if (file != NULL)
+		(void)fprintf(a->out,
+		    " commit %s, and %s runs: quorate apply -f %s\n", path,
+		    r->requester, SHELL_WORD(file));
+	else if (!request_is_recovery(r))
 		(void)fprintf(a->out, " run: quorate submit %s\n", path);
 	else
 		(void)fprintf(a->out,
@@ -217,7 +226,21 @@ static enum code show_and_sign(struct cli_args *a, struct request *r,
 	return yes ? rc : tell_signed(a, r, word, false, e);
 }
 
-static enum code run(struct cli_args *a, struct err *e)
+static enum code check_against(struct cli_args *a, const struct domain_file *f,
+    const struct request *r, struct err *e)
+{
+	struct buf verdict = {0};
+	enum code rc = against_file_judge(f, r, a->session, &verdict, e);
+
+	if (rc == E_OK && a->form != FORM_JSON)
+		(void)fprintf(a->out, "%.*s", SPAN_ARG(verdict));
+	buf_free(&verdict);
+	return rc;
+}
+
+/* f: the signer's quorate.yaml, or NULL. */
+static enum code sign(
+    struct cli_args *a, const struct domain_file *f, struct err *e)
 {
 	const char *path = a->operands[0];
 	bool yes = cli_flag(a, "--yes");
@@ -242,6 +265,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = check_not_postdated(&r.file, e);
 	if (rc == E_OK)
 		rc = check_still_optional(s, &r, path, e);
+	if (rc == E_OK && f != NULL)
+		rc = check_against(a, f, &r, e);
 	if (rc == E_OK)
 		rc = show_and_sign(a, &r, (const char *)word.p, real, e);
 	if (lock >= 0)
@@ -251,13 +276,37 @@ static enum code run(struct cli_args *a, struct err *e)
 	return rc;
 }
 
+/* A signer who has only made a key gets the rest of their directory here. */
+static enum code run(struct cli_args *a, struct err *e)
+{
+	static char dir[PATH_MAX]; /* a keeps it */
+	struct domain_file *f = NULL;
+	enum code rc = E_OK;
+
+	if (!cli_flag(a, "-f") && cli_flag(a, "--context"))
+		return cli_usage(e, "--context needs -f FILE");
+	if (cli_flag(a, "-f") && (rc = domain_file_read(&f, a, e)) == E_OK &&
+	    (rc = domain_read_keys(f, a, e)) == E_OK &&
+	    (rc = directory_find(f, a, dir, e)) == E_OK &&
+	    directory_has_key(dir))
+		rc = directory_complete(f, a, dir, e);
+	if (rc == E_OK)
+		rc = sign(a, f, e);
+	domain_file_free(f);
+	return rc;
+}
+
 const struct cli_command cli_sign[] = {
     {"sign", NULL, "FILE", 1, 1,
 	"show an approval request that needs several signatures; with --yes, "
 	"sign it",
 	run,
 	{{"--yes", NULL, "add your signature (default: dry run)", CLI_PLAIN},
-	    {0}},
+	    {"-f", "FILE",
+		"refuse unless the trust domain will match your copy of "
+		"quorate.yaml",
+		CLI_TARGET},
+	    DOMAIN_CONTEXT_OPTION, {0}},
 	.page = "docs/how-to/multi-signature-approval.md",
 	.examples =
 	    {{"Review the request that another administrator's command wrote",

@@ -69,10 +69,15 @@ enum code session_send(struct session *s, struct span signed_msg,
 	return rc;
 }
 
+static bool keeps_copy(const struct session *s)
+{
+	return s->change->copy_to != NULL && !s->change->only_requests;
+}
+
 static enum code send_signed(struct session *s, struct span signed_msg,
     const char *look, uint64_t *index, struct err *e)
 {
-	enum code rc = s->change->copy_to != NULL
+	enum code rc = keeps_copy(s)
 			   ? order_save(s->change->copy_to, signed_msg, e)
 			   : E_OK;
 
@@ -126,14 +131,14 @@ static enum code send_own(struct session *s, const struct ca_view *v,
     uint64_t *index, struct err *e)
 {
 	struct buf envelope = {0};
-	enum code rc = pki_envelope_sign(&envelope, s->key,
-	    buf_span(&s->trust_domain),
-	    v != NULL && ca_changes_trust(commands[0].kind)
-		? span_of(v->chain, SHA256_LEN)
-		: SPAN_EMPTY,
-	    clock_unix_ms() +
-		(s->change->copy_to != NULL ? ORDER_LIFE_MS : ENVELOPE_LIFE_MS),
-	    commands, n, e);
+	enum code rc =
+	    pki_envelope_sign(&envelope, s->key, buf_span(&s->trust_domain),
+		v != NULL && ca_changes_trust(commands[0].kind)
+		    ? span_of(v->chain, SHA256_LEN)
+		    : SPAN_EMPTY,
+		clock_unix_ms() +
+		    (keeps_copy(s) ? ORDER_LIFE_MS : ENVELOPE_LIFE_MS),
+		commands, n, e);
 
 	if (rc == E_OK && v != NULL)
 		rc =

@@ -182,7 +182,7 @@ enum code approve_check_addresses(
 	return pki_fit_node(&path, n, e);
 }
 
-enum code approve_request(const struct cli_args *a, struct session *s,
+enum code approve_stage(const struct cli_args *a, struct session *s,
     struct join_request *r, struct err *e)
 {
 	struct ca_admin *c = s->change->commands;
@@ -206,9 +206,17 @@ enum code approve_request(const struct cli_args *a, struct session *s,
 		c[i + 1].u.add_issuer.node = r->node.id;
 	}
 	if (rc == E_OK)
-		rc = session_submit(s, c, 1 + certs.n, LOOK, NULL, e);
+		rc = session_stage(s, c, 1 + certs.n, LOOK, NULL, e);
 	issuer_certs_free(&certs);
 	return rc;
+}
+
+enum code approve_request(const struct cli_args *a, struct session *s,
+    struct join_request *r, struct err *e)
+{
+	enum code rc = approve_stage(a, s, r, e);
+
+	return rc == E_OK ? session_settle(s, e) : rc;
 }
 
 /* issuer: the key id of its first one; NULL: it has none yet. */

@@ -20,6 +20,9 @@ enum code approve_find(const struct cli_args *a, struct session *s,
  * session_submit. */
 enum code approve_request(const struct cli_args *a, struct session *s,
     struct join_request *r, struct err *e) MUST_CHECK;
+/* The same with session_stage, for a command that signs more. */
+enum code approve_stage(const struct cli_args *a, struct session *s,
+    struct join_request *r, struct err *e) MUST_CHECK;
 
 /* May a node have those addresses?  Warnings go to f. */
 enum code approve_check_addresses(FILE *f, const struct ca_view *v,

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
 #include "cli/cmd/init_admins.h"
+#include "cli/cmd/init_chart.h"
 #include "cli/keys/ca_key.h"
 #include "cli/keys/key_uri.h"
 #include "cli/keys/kms_file.h"
@@ -247,43 +248,6 @@ size_t cli_sets(
 
 /* ---- A first node that the Helm chart installed ---- */
 
-static enum code ask_node(void *ctx, const uint8_t root_sha256[SHA256_LEN],
-    struct join_request *out, struct buf *token, struct err *e)
-{
-	struct kube_node *k = ctx;
-	struct join_token t = {0};
-	enum code rc;
-
-	snprintf(t.trust_domain, sizeof(t.trust_domain), "%s",
-	    k->config.trust_domain);
-	snprintf(t.cluster, sizeof(t.cluster), "%s", k->config.cluster);
-	memcpy(t.root, root_sha256, sizeof(t.root));
-	random_bytes(t.secret, sizeof(t.secret));
-	rc = kube_node_invite(k, &t, e);
-	if (rc == E_OK)
-		rc = kube_node_request(k, &t, out, e);
-	if (rc == E_OK)
-		rc = join_token_format(token, &t, e);
-	join_token_free(&t);
-	return rc;
-}
-
-/* The folder is there, and the node may not have its half yet: the same command
- * again gives it that. */
-static enum code hand_over(
-    struct kube_node *k, const char *admin, struct err *e)
-{
-	struct buf answer = {0};
-	enum code rc = datadir_get(admin, DATADIR_FOUNDING, &answer, e);
-
-	if (rc == E_OK)
-		rc = kube_node_answer(k, buf_span(&answer), e);
-	if (rc == E_OK)
-		rc = datadir_drop(admin, DATADIR_FOUNDING, e);
-	buf_free(&answer);
-	return rc;
-}
-
 static bool is_half_done(const char *admin)
 {
 	return datadir_has(admin, DATADIR_FOUNDING);
@@ -313,7 +277,7 @@ static enum code take_place(const struct cli_args *a, struct kube_node *k,
 	rc = kube_node_open(k, a, e);
 	p->trust_domain = k->config.trust_domain;
 	p->cluster = k->config.cluster;
-	p->ask = ask_node;
+	p->ask = init_chart_ask;
 	p->ctx = k;
 	return rc;
 }
@@ -335,7 +299,7 @@ static enum code create(struct cli_args *a, struct kube_node *k,
 	p->operator_place = place_of(&p->operator_key);
 	rc = datadir_init(p, &made, e);
 	if (rc == E_OK && p->ask != NULL)
-		rc = hand_over(k, p->admin_dir, e);
+		rc = init_chart_hand_over(k, p->admin_dir, e);
 	if (rc == E_OK)
 		rc = datadir_drop(p->admin_dir, DATADIR_INIT_OPTIONS, e);
 	return rc == E_OK ? print_made(a, p, &made, e) : rc;
@@ -348,7 +312,7 @@ static enum code resume(struct cli_args *a, struct kube_node *k,
 	enum code rc = init_admins_recall(admins, a, p, e);
 
 	if (rc == E_OK)
-		rc = hand_over(k, p->admin_dir, e);
+		rc = init_chart_hand_over(k, p->admin_dir, e);
 	if (rc == E_OK)
 		rc = datadir_drop(p->admin_dir, DATADIR_INIT_OPTIONS, e);
 	if (rc != E_OK)

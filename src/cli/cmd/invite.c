@@ -240,6 +240,29 @@ enum code invite_node(const struct cli_args *a, struct session *s,
 	return rc;
 }
 
+enum code invite_through_secret(struct session *s, const struct kube_node *k,
+    struct join_request *r, struct err *e)
+{
+	struct invitation i = {.a = s->args,
+	    .s = s,
+	    .k = *k,
+	    .token = {.cluster = k->config.cluster, .for_chart = true}};
+	enum code rc = check_node(k, i.token.cluster, e);
+
+	if (rc == E_OK && !k->request_in_secret)
+		rc = err_set(e, E_UNSUPPORTED,
+		    "the chart in context %s is older than 1.2; admit its node "
+		    "with quorate issuer approve",
+		    k->kubectl.context);
+	if (rc == E_OK)
+		rc = kube_node_token(&i.k, &i.token.had, e);
+	if (rc == E_OK)
+		rc = through_secret(&i, r, e);
+	join_token_free(&i.token.t);
+	join_token_free(&i.token.had);
+	return rc;
+}
+
 /* ---- A node on this machine ---- */
 
 enum code invite_read_here(

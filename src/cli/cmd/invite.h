@@ -15,6 +15,12 @@
 enum code invite_node(const struct cli_args *a, struct session *s,
     struct join_request *r, uint64_t *approved, struct err *e) MUST_CHECK;
 
+/* The same for a node that is open, with a token that never enters the log.  A
+ * node that has asked already keeps its keys. */
+struct kube_node;
+enum code invite_through_secret(struct session *s, const struct kube_node *k,
+    struct join_request *r, struct err *e) MUST_CHECK;
+
 /* Creates a node in dir with the node.yaml of the node `former` in `like`,
  * unless one waits there already.  Its join token never enters the log.  *r is
  * to be freed also after an error. */

@@ -9,6 +9,7 @@
 #include "cli/change/change.h"
 #include "cli/change/acknowledge.h"
 #include "cli/change/left.h"
+#include "cli/domain/directory.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/keys/ca_key.h"
@@ -410,6 +411,15 @@ const struct cli_command cli_operator[] = {
 		 "second-admin --new second-admin"},
 		{"Add a key that can only read, for backups",
 		    "backup --new backup-auditor --role auditor"}}},
+    {"operator", "setup", "NAME", 1, 1,
+	"create your own key and operator directory for a quorate.yaml",
+	directory_setup_run,
+	{{"-f", "FILE", "the quorate.yaml that lists you", CLI_TARGET},
+	    OPERATOR_KEY_OPTION, DOMAIN_CONTEXT_OPTION, {0}},
+	.page = "docs/reference/quorate-yaml.md",
+	.examples = {{"Create your key, and write its public half beside the "
+		      "file",
+	    "alice -f quorate.yaml"}}},
     {"operator", "remove", "NAME", 1, 1,
 	"remove an operator; their key is no longer accepted", run_remove,
 	{FORCE_OPTION, {0}}, .names = "operators",

@@ -15,6 +15,7 @@
 #include "cli/cmd/tokens.h"
 #include "cli/session/view.h"
 #include "client/join.h"
+#include "datadir/datadir.h"
 #include "json/json.h"
 
 #define LOOK "quorate cluster list"
@@ -128,15 +129,7 @@ static enum code add_cluster(struct session *s, json_t *view, const char *name,
 
 	*added = view_named(view, "clusters", name) == NULL;
 	c->kind = CA_ADMIN_SET_CLUSTER;
-	c->u.set_cluster.name = span_str(name);
-	c->u.set_cluster.audiences[0] = span_str("istio-ca");
-	c->u.set_cluster.audiences_n = 1;
-	c->u.set_cluster.keys_by_node = true;
-	if (for_istio) {
-		c->u.set_cluster.namespaces[0] = span_str("*");
-		c->u.set_cluster.namespaces[1] = span_str("istio-system");
-		c->u.set_cluster.namespaces_n = 2;
-	}
+	c->u.set_cluster = datadir_new_cluster(name, for_istio);
 	if (!*added)
 		return E_OK;
 	rc = check_spelling(view, name, e);

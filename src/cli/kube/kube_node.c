@@ -200,6 +200,26 @@ static enum code read_request(const json_t *data, const struct join_token *t,
 	return rc;
 }
 
+enum code kube_node_asked(
+    struct kube_node *k, struct join_request *r, struct err *e)
+{
+	struct join_token t = {0};
+	json_t *secret = NULL;
+	enum code rc = kube_node_token(k, &t, e);
+
+	if (rc == E_OK)
+		rc = kubectl_get(&k->kubectl, "secret",
+		    k->config.kubernetes_identity, &secret, e);
+	if (rc == E_OK &&
+	    read_request(json_object_get(secret, "data"), &t, r, NULL) != E_OK)
+		rc = err_set(e, E_NOTFOUND,
+		    "the node in context %s has made no join request",
+		    k->kubectl.context);
+	json_decref(secret);
+	join_token_free(&t);
+	return rc;
+}
+
 enum code kube_node_request(struct kube_node *k, const struct join_token *t,
     struct join_request *r, struct err *e)
 {

@@ -63,6 +63,10 @@ enum code kube_node_token(
     struct kube_node *k, struct join_token *t, struct err *e) MUST_CHECK;
 /* Take that token away. */
 enum code kube_node_forget(struct kube_node *k, struct err *e) MUST_CHECK;
+/* The request that its Secret has now.  E_NOTFOUND: none.  *r is to be freed
+ * also after an error. */
+enum code kube_node_asked(
+    struct kube_node *k, struct join_request *r, struct err *e) MUST_CHECK;
 /* The request that it writes into its Secret, once it does: *r. */
 enum code kube_node_request(struct kube_node *k, const struct join_token *t,
     struct join_request *r, struct err *e) MUST_CHECK;

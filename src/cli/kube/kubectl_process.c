@@ -75,7 +75,7 @@ static _Noreturn void become(const struct kubectl_process *p,
 	if ((p->from != NULL && dup2(fileno(p->from), STDIN_FILENO) < 0) ||
 	    (p->to != NULL && dup2(fileno(p->to), STDOUT_FILENO) < 0))
 		_exit(NO_PROGRAM);
-	execvp("kubectl", (char *const *)(uintptr_t)args);
+	execvp(args[0], (char *const *)(uintptr_t)args);
 	_exit(NO_PROGRAM);
 }
 
@@ -120,17 +120,18 @@ static uint64_t default_limit_ms(const struct kubectl_process *p)
 }
 
 /* SIGTERM lets a wrapper stop its children. */
-static enum code stop(pid_t pid, uint64_t after_ms, struct err *e)
+static enum code stop(const struct kubectl_process *p, pid_t pid,
+    uint64_t after_ms, struct err *e)
 {
 	(void)kill(pid, SIGTERM);
 	(void)poll(NULL, 0, GRACE_MS);
 	if (kill(pid, SIGKILL) == 0)
 		(void)waitpid(pid, NULL, 0);
 	return err_set(e, E_UNAVAILABLE,
-	    "kubectl did not finish in %llu s and was stopped, so its outcome "
+	    "%s did not finish in %llu s and was stopped, so its outcome "
 	    "is unknown; check the connection to the cluster, or "
 	    "raise " LIMIT_VARIABLE,
-	    (unsigned long long)(after_ms / 1000));
+	    p->program, (unsigned long long)(after_ms / 1000));
 }
 
 /* Waits for kubectl itself and not for the end of the pipe, which a browser
@@ -152,7 +153,7 @@ static enum code attend(struct kubectl_process *p, pid_t pid, int fd,
 			quiet_ms = clock_mono_ms();
 		ended = waitpid(pid, status, WNOHANG);
 		if (ended == 0 && clock_mono_ms() - began_ms > most_ms)
-			return stop(pid, most_ms, e);
+			return stop(p, pid, most_ms, e);
 		if (ended == 0 && clock_mono_ms() - quiet_ms >= HOLD_MS)
 			show(p);
 	} while (ended == 0 || (ended < 0 && errno == EINTR));
@@ -195,9 +196,10 @@ static enum code outcome(struct kubectl_process *p, int status, struct err *e)
 	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == NO_PROGRAM)
 		return err_set(e, E_NOTFOUND,
-		    "kubectl is not installed or not in PATH; this command "
-		    "needs it to reach the cluster");
-	return err_set(e, E_UNAVAILABLE, "kubectl: %.*s", (int)why.len,
+		    "%s is not installed or not in PATH; this command "
+		    "needs it to reach the cluster",
+		    p->program);
+	return err_set(e, E_UNAVAILABLE, "%s: %.*s", p->program, (int)why.len,
 	    (const char *)why.p);
 }
 
@@ -241,6 +243,7 @@ enum code kubectl_process_run(
 	int fd[STREAMS] = {-1, -1, -1, -1};
 	enum code rc = streams_open(fd, p->input, e);
 
+	p->program = args[0];
 	buf_clear(&p->said);
 	p->shown = 0;
 	if (rc == E_OK)

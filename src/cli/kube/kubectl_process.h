@@ -21,15 +21,17 @@ struct kubectl_process {
 	struct buf *out;    /* gets standard output; NULL: discard it */
 	/* For what is too large for memory; NULL: as above.  kubectl uses their
 	 * descriptors. */
-	FILE *from, *to; /* standard input and output */
-	bool slow;       /* it runs a program that may take hours */
-			 /* Its own: */
-	struct buf said; /* standard error of the last run */
-	size_t shown;    /* so much of it went to the user */
+	FILE *from, *to;     /* standard input and output */
+	bool slow;           /* it runs a program that may take hours */
+			     /* Its own: */
+	struct buf said;     /* standard error of the last run */
+	const char *program; /* of that run */
+	size_t shown;        /* so much of it went to the user */
 };
 
-/* args begins with "kubectl" and ends with NULL.  E_NOTFOUND: there is no
- * kubectl.  E_UNAVAILABLE: it failed, and the text is its own; or it was
+/* args begins with "kubectl", or another program that reads a kubeconfig, and
+ * ends with NULL.  E_NOTFOUND: there is no such program.
+ * E_UNAVAILABLE: it failed, and the text is its own; or it was
  * stopped at its time limit. */
 enum code kubectl_process_run(struct kubectl_process *p,
     const char *const *args, struct err *e) MUST_CHECK;

@@ -39,7 +39,7 @@ static json_t *scalar_of(const struct yaml_value *v)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): YAML_TREE_DEPTH_MAX bounds it */
-static json_t *json_of(const struct yaml_value *v)
+json_t *yaml_json_of(const struct yaml_value *v)
 {
 	json_t *all;
 
@@ -50,7 +50,7 @@ static json_t *json_of(const struct yaml_value *v)
 	all = v->kind == YAML_MAP ? json_object() : json_array();
 	for (size_t i = 0; i < v->n; i++) {
 		const struct yaml_pair *p = &v->items[i];
-		json_t *item = json_of(p->value);
+		json_t *item = yaml_json_of(p->value);
 
 		if (p->key != NULL ? json_object_set_new(all, p->key, item) != 0
 				   : json_array_append_new(all, item) != 0) {
@@ -68,7 +68,8 @@ json_t *yaml_json(struct span text)
 
 	if (text.len > YAML_JSON_BYTES_MAX)
 		return NULL;
-	value = yaml_tree_read(&t, text, NULL) == E_OK ? json_of(t.top) : NULL;
+	value =
+	    yaml_tree_read(&t, text, NULL) == E_OK ? yaml_json_of(t.top) : NULL;
 	yaml_tree_free(&t);
 	return value;
 }

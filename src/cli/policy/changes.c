@@ -151,6 +151,89 @@ enum code changes_add(json_t *lines, const struct ca_view *was,
 	return ok ? E_OK : err_nomem(e);
 }
 
+/* ---- Object by object ---- */
+
+/* {NAME: row}, without those that are removed. */
+static json_t *by_name(json_t *view, const char *list)
+{
+	json_t *index = json_object(), *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, list), i, row)
+	{
+		if (!json_is_true(json_object_get(row, "removed")) &&
+		    json_object_set(index, output_string(row, "name"), row) !=
+			0) {
+			json_decref(index);
+			return NULL;
+		}
+	}
+	return index;
+}
+
+static json_t *indexed(const struct ca_view *v)
+{
+	json_t *view = json_view(v), *all = NULL;
+
+	if (!json_failed(view))
+		all = json_pack("{s:O, s:o, s:o}", "Policy",
+		    json_object_get(view, "policy"), "Cluster",
+		    by_name(view, "clusters"), "Profile",
+		    by_name(view, "profiles"));
+	json_decref(view);
+	return all;
+}
+
+enum code changes_open(struct changes *c, const struct ca_view *was,
+    const struct ca_view *is, struct err *e)
+{
+	c->was = indexed(was);
+	c->is = indexed(is);
+	return c->was != NULL && c->is != NULL ? E_OK : err_nomem(e);
+}
+
+void changes_close(struct changes *c)
+{
+	json_decref(c->was);
+	json_decref(c->is);
+}
+
+static bool add_named(
+    json_t *lines, const struct changes *c, const char *kind, struct span name)
+{
+	char of[100];
+	const char *key = of + strlen(kind) + 1;
+	json_t *was, *is;
+
+	snprintf(of, sizeof(of), "%s %.*s", kind, SPAN_ARG(name));
+	was = json_object_get(json_object_get(c->was, kind), key);
+	is = json_object_get(json_object_get(c->is, kind), key);
+	return (was == NULL && is == NULL) || add_object(lines, of, was, is);
+}
+
+json_t *changes_of(const struct changes *c, const struct ca_admin *command)
+{
+	json_t *lines = json_array();
+	bool ok = true;
+
+	if (command->kind == CA_ADMIN_SET_POLICY)
+		ok = add_object(lines, "Policy",
+		    json_object_get(c->was, "Policy"),
+		    json_object_get(c->is, "Policy"));
+	else if (command->kind == CA_ADMIN_SET_CLUSTER)
+		ok =
+		    add_named(lines, c, "Cluster", command->u.set_cluster.name);
+	else if (command->kind == CA_ADMIN_SET_PROFILE)
+		ok =
+		    add_named(lines, c, "Profile", command->u.set_profile.name);
+	if (ok)
+		return lines;
+	json_decref(lines);
+	return NULL;
+}
+
+/* ---- Printing ---- */
+
 /* The sentences are also JSON of `apply`, where the released word stays. */
 static void print_line(FILE *f, const char *line)
 {

@@ -7,6 +7,16 @@
 /* Appends a sentence for each difference to lines.  E_NOMEM. */
 enum code changes_add(json_t *lines, const struct ca_view *was,
     const struct ca_view *is, struct err *e) MUST_CHECK;
+/* The same for one object at a time.  changes_close follows either way. */
+struct changes {
+	json_t *was, *is;
+};
+enum code changes_open(struct changes *c, const struct ca_view *was,
+    const struct ca_view *is, struct err *e) MUST_CHECK;
+/* The sentences for what that command sets.  NULL: out of memory. */
+json_t *changes_of(const struct changes *c, const struct ca_admin *command);
+void changes_close(struct changes *c);
+
 /* Is it other than no, 0 or empty? */
 bool changes_is_set(const json_t *v);
 /* Appends a blank, and so many seconds as an option takes them. */

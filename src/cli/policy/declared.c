@@ -56,15 +56,13 @@ static enum code load(struct declared *d, struct span text, struct err *e)
 		   : rc;
 }
 
-/* A file that the file names lies beside it. */
-static enum code beside(const struct declared *d, const char *name,
-    char out[PATH_MAX], struct err *e)
+enum code declared_beside(
+    const char *file, const char *name, char out[PATH_MAX], struct err *e)
 {
-	const char *slash = strrchr(d->path, '/');
-	int len =
-	    slash == NULL || name[0] == '/' ? 0 : (int)(slash - d->path) + 1;
+	const char *slash = strrchr(file, '/');
+	int len = slash == NULL || name[0] == '/' ? 0 : (int)(slash - file) + 1;
 
-	return snprintf(out, PATH_MAX, "%.*s%s", len, d->path, name) < PATH_MAX
+	return snprintf(out, PATH_MAX, "%.*s%s", len, file, name) < PATH_MAX
 		   ? E_OK
 		   : err_set(e, E_INVAL, "the path is too long");
 }
@@ -197,7 +195,7 @@ static enum code cluster_key(struct declared *d, const char *key,
 	enum code rc = as_option(cli_cluster, key, v, &a, e);
 
 	if (rc == E_OK && cli_flag(&a, "--jwks")) {
-		rc = beside(d, cli_value(&a, "--jwks"), path, e);
+		rc = declared_beside(d->path, cli_value(&a, "--jwks"), path, e);
 		a.options[0].value = path;
 		c->keys_node = 0;
 	}
@@ -273,7 +271,7 @@ static enum code take_client(struct declared *d, const char *key,
 				 "expected %d hexadecimal digits "
 				 "after " DECLARED_HASH,
 				 2 * SHA256_LEN);
-	rc = beside(d, s, path, e);
+	rc = declared_beside(d->path, s, path, e);
 	return rc == E_OK ? profile_cert_check(path, check, e) : rc;
 }
 
@@ -363,6 +361,8 @@ static enum code first_pass(struct declared *d, const char *key,
 		return E_OK;
 	if (strcmp(key, "clusters") == 0)
 		return each_pair(d, v, take_cluster, e);
+	if (strcmp(key, "policy") != 0 && d->has_others)
+		return E_OK;
 	if (strcmp(key, "policy") != 0)
 		return err_set(e, E_INVAL,
 		    "unknown key %.60s: expected policy, clusters or profiles",
@@ -381,7 +381,7 @@ static enum code second_pass(struct declared *d, const char *key,
 					    : E_OK;
 }
 
-static bool names(
+bool declared_names(
     const struct declared *d, enum ca_admin_kind kind, struct span name)
 {
 	for (size_t i = 0; i < d->n; i++) {
@@ -403,13 +403,15 @@ static enum code prune(struct declared *d, struct err *e)
 
 	d->line = 1;
 	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++)
-		if (!names(d, CA_ADMIN_SET_PROFILE, v->profiles[i].name) &&
+		if (!declared_names(
+			d, CA_ADMIN_SET_PROFILE, v->profiles[i].name) &&
 		    (rc = begin(d, CA_ADMIN_SET_PROFILE, e)) == E_OK)
 			last(d)->command.u.set_profile = (struct ca_profile){
 			    .name = v->profiles[i].name, .removed = true};
 	for (size_t i = 0; rc == E_OK && i < v->clusters_n; i++)
 		if (!v->clusters[i].removed &&
-		    !names(d, CA_ADMIN_SET_CLUSTER, v->clusters[i].name) &&
+		    !declared_names(
+			d, CA_ADMIN_SET_CLUSTER, v->clusters[i].name) &&
 		    (rc = begin(d, CA_ADMIN_SET_CLUSTER, e)) == E_OK) {
 			struct ca_cluster *c = &last(d)->command.u.set_cluster;
 

@@ -24,6 +24,7 @@ struct declared {
 	const char *path;
 	const struct ca_view *view;
 	bool prune;
+	bool has_others; /* sections, which the caller reads */
 	/* In an order in which they can be applied.  They borrow from the view;
 	 * some may change nothing. */
 	struct declared_item *items[DECLARED_MAX];
@@ -36,6 +37,12 @@ struct declared {
 enum code declared_read(
     struct declared *d, struct span text, struct err *e) MUST_CHECK;
 void declared_free(struct declared *d);
+/* Does it set that cluster or profile? */
+bool declared_names(
+    const struct declared *d, enum ca_admin_kind kind, struct span name);
+/* The path of a file that `file` names, which lies beside it. */
+enum code declared_beside(const char *file, const char *name,
+    char out[PATH_MAX], struct err *e) MUST_CHECK;
 /* The options of that family's `set`: keys of the file, but for --dry-run. */
 const struct cli_option *declared_options(const struct cli_command *family);
 

@@ -157,7 +157,7 @@ static enum code check_adopted(
 	return E_OK;
 }
 
-static enum code take_cert(struct init_root *r, const struct cli_args *a,
+enum code init_root_cert(struct init_root *r, const struct cli_args *a,
     struct datadir_init *p, struct err *e)
 {
 	enum code rc =
@@ -184,7 +184,7 @@ enum code init_root_take(struct init_root *r, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = take_key(r, a, p, e);
 	if (rc == E_OK && !given(a, "--csr"))
-		rc = take_cert(r, a, p, e);
+		rc = init_root_cert(r, a, p, e);
 	if (rc == E_OK && !p->pending && p->root_key.uri == NULL)
 		rc = passphrase_get(a, true, &r->passphrase, e);
 	p->passphrase = buf_span(&r->passphrase);

@@ -175,6 +175,19 @@ static void print_request(const struct cli_args *a, const struct csr_request *r,
 	    r->command);
 }
 
+enum code csr_save(
+    const char *path, EVP_PKEY *key, struct span subject, struct err *e)
+{
+	struct buf pem = {0};
+	enum code rc =
+	    pki_ca_csr_make(&pem, key, subject, SPAN_EMPTY, PATH_LENGTH, e);
+
+	if (rc == E_OK)
+		rc = fs_create(path, buf_span(&pem), 0644, e);
+	buf_free(&pem);
+	return rc;
+}
+
 enum code csr_write(
     const struct cli_args *a, const struct csr_request *r, struct err *e)
 {

@@ -36,6 +36,9 @@ struct csr_request {
 	const char *command; /* the one that takes the answer */
 	struct span key_id;  /* of a renewal: the identifier must stay */
 };
+/* Creates a file with the request for a new root, and prints nothing. */
+enum code csr_save(const char *path, EVP_PKEY *key, struct span subject,
+    struct err *e) MUST_CHECK;
 /* Writes the request to --csr, and says what to ask the corporate CA for. */
 enum code csr_write(const struct cli_args *a, const struct csr_request *r,
     struct err *e) MUST_CHECK;

@@ -135,6 +135,14 @@ static enum code load_operator(struct session *s, const struct cli_args *a,
 		    "%s has only a CA key that waits for its certificate; "
 		    "finish with quorate init --chain FILE --crl FILE",
 		    s->dir);
+	if (rc == E_NOTFOUND && s->root_pem.len == 0 &&
+	    datadir_has(s->dir, "operator.key") &&
+	    !datadir_has(s->dir, "servers"))
+		return err_set(e, rc,
+		    "%s is not an operator directory yet: it has your key, but "
+		    "no root.pem. Once the trust domain exists, run quorate "
+		    "operator setup NAME -f quorate.yaml again",
+		    s->dir);
 	if (rc == E_NOTFOUND)
 		return err_wrap(
 		    e, rc, "%s is not an operator directory", s->dir);

@@ -264,6 +264,20 @@ const char *cli_nth(const struct cli_args *a, const char *name, size_t nth)
 	return NULL;
 }
 
+enum code cli_add(
+    struct cli_args *a, const char *name, const char *value, struct err *e)
+{
+	const char *last = cli_value(a, name);
+
+	if (value == NULL || (last != NULL && strcmp(last, value) == 0))
+		return E_OK;
+	if (a->options_n == CLI_VALUES_MAX)
+		return cli_usage(e, "too many options");
+	a->options[a->options_n].name = name;
+	a->options[a->options_n++].value = value;
+	return E_OK;
+}
+
 bool cli_flag(const struct cli_args *a, const char *name)
 {
 	for (size_t i = 0; i < a->options_n; i++)

@@ -1,0 +1,118 @@
+#!/bin/bash
+# Runs a standby istiod in the remote of a primary-remote mesh (docs/runbooks/primary-lost.md).
+# `quorate apply` writes this script, and what it needs, to rendered/REMOTE/standby.
+#
+#   standby.sh save    copy the primary's Istio objects and Helm values to saved/REMOTE
+#   standby.sh start   load those objects into the remote, and start istiod there
+#   standby.sh stop    return to the primary's istiod, and remove the copy
+#
+# Each can be repeated after an error.  They need kubectl 1.31, helm and jq.  start and stop
+# also need ISTIO_HOME, the directory of the installed Istio release.  If your kubectl contexts
+# have other names, set PRIMARY_CONTEXT and REMOTE_CONTEXT.
+set -eu -o pipefail
+primary_name=primary
+remote_name=remote
+
+primary_context=${PRIMARY_CONTEXT:-$primary_name}
+remote_context=${REMOTE_CONTEXT:-$remote_name}
+here=$(cd "$(dirname "$0")" && pwd)
+saved=$(cd "$here/../../.." && pwd)/saved/$remote_name
+
+fail() {
+	echo "standby.sh: $*" >&2
+	exit 1
+}
+primary() { kubectl --context "$primary_context" --namespace istio-system "$@"; }
+remote() { kubectl --context "$remote_context" --namespace istio-system "$@"; }
+values() { helm get values istiod --kube-context "$1" --namespace istio-system --output json | jq -S .; }
+rules() { "$1" get authorizationpolicy quorate-deny --ignore-not-found --output 'jsonpath={.spec}'; }
+
+upgrade_istio() { # release chart option...
+	helm upgrade "$1" "$ISTIO_HOME/manifests/charts/$2" --kube-context "$remote_context" \
+		--namespace istio-system "${@:3}" >/dev/null
+}
+upgrade_node() { # values
+	helm upgrade quorate "$here/../../chart" --kube-context "$remote_context" \
+		--namespace quorate-system --reuse-values --set "$1" >/dev/null
+}
+
+# Helm would otherwise change the node's version too.
+check_ready() {
+	local runs
+	[ -d "${ISTIO_HOME-}/manifests/charts" ] ||
+		fail "set ISTIO_HOME to the directory of the installed Istio release"
+	[ -f "$saved/istiod-remote.json" ] ||
+		fail "$saved has no saved files; get them from the machine that last ran quorate apply"
+	runs=$(kubectl --context "$remote_context" --namespace quorate-system get configmap quorate \
+		--output 'jsonpath={.metadata.labels.app\.kubernetes\.io/version}')
+	grep -qx "appVersion: \"\?$runs\"\?" "$here/../../chart/Chart.yaml" ||
+		fail "the node in $remote_name runs quorate $runs, but rendered/chart is another version"
+}
+
+# All files are read before any is replaced.
+save() {
+	local runs objects of_primary of_remote
+	runs=$(remote get deployment istiod --ignore-not-found --output name)
+	[ -z "$runs" ] || fail "the standby runs, so the saved files stay as they are"
+	of_primary=$(values "$primary_context")
+	of_remote=$(values "$remote_context")
+	objects=$(primary get istio-io --all-namespaces --output json | jq -S -f "$here/standby.jq")
+	mkdir -p "$saved"
+	keep mesh.json "$objects"
+	keep istiod-primary.json "$of_primary"
+	keep istiod-remote.json "$of_remote"
+}
+keep() { # file text
+	printf '%s\n' "$2" >"$saved/$1.new"
+	mv "$saved/$1.new" "$saved/$1"
+}
+
+# Deny rules are always turned on, because no CRL can list what the lost primary has certified.
+# The deleted webhook leads to the primary, and only validates the remote's Istio objects.
+start() {
+	local identity
+	check_ready
+	identity=$(jq -r --arg name "$remote_name" '
+		((.istiodRemote.injectionPath // .istiodRemote.injectionURL // "") |
+			capture("/cluster/(?<cluster>[^/]+)(/net/(?<network>[^/]+))?") // {}) as $path |
+		"global.multiCluster.clusterName=\($path.cluster // .global.multiCluster.clusterName // $name)," +
+		"global.network=\($path.network // .global.network // "")"' "$saved/istiod-remote.json")
+	remote delete validatingwebhookconfiguration istiod-default-validator --ignore-not-found
+	kubectl --context "$remote_context" apply --server-side --field-manager standby --filename "$saved/mesh.json"
+	remote apply --filename "$here/istiod-tls.yaml" --filename "$here/gateway-api.yaml"
+	upgrade_node istiod=true,denyRules.enabled=true
+	remote wait --timeout=5m --for='jsonpath={.data.ca\.crt}' secret/istiod-tls
+	remote wait --for=create authorizationpolicy/quorate-deny
+	upgrade_istio istiod istio-control/istio-discovery --values "$saved/istiod-primary.json" --set-string "$identity"
+	remote rollout status deployment/istiod
+	echo "The standby istiod runs in $remote_name. Proxies there see only its services until you stop it."
+}
+
+# A rule that only the remote has would be lost.
+stop() {
+	local ours theirs
+	check_ready
+	primary rollout status deployment/istiod
+	ours=$(rules remote)
+	theirs=$(rules primary)
+	jq -n -e --argjson ours "${ours:-null}" --argjson theirs "${theirs:-null}" '
+		def denied: [.rules[]?.from[]?.source.principals[]? | select(endswith("/ns/-/sa/-") | not)];
+		($ours | denied) - ($theirs | denied) == []' >/dev/null ||
+		fail "$primary_name lacks deny rules that $remote_name enforces, so nothing was changed;" \
+			"see quorate status and quorate blocked"
+	upgrade_istio istiod istio-control/istio-discovery --values "$saved/istiod-remote.json"
+	remote wait --timeout=5m --for=delete pod --selector app=istiod
+	upgrade_node istiod=false,denyRules.enabled=false
+	kubectl --context "$remote_context" delete istio-io --all-namespaces --selector quorate.io/standby
+	remote delete secret/istiod-tls authorizationpolicy/quorate-deny --ignore-not-found
+	upgrade_istio istio-base base --reuse-values
+	echo "The standby has stopped, and the istiod in $primary_name serves $remote_name again."
+}
+
+case $#:${1-} in
+1:save | 1:start | 1:stop) "$1" ;;
+*)
+	echo "usage: $0 save|start|stop" >&2
+	exit 2
+	;;
+esac

@@ -1,0 +1,26 @@
+/* against_file.h -- Compares the trust domain that an approval request would
+ * leave with quorate.yaml: for `sign -f`, and before `apply` submits one. */
+#ifndef QUORATE_CLI_APPROVAL_AGAINST_FILE_H
+#define QUORATE_CLI_APPROVAL_AGAINST_FILE_H
+
+#include "cli/approval/request.h"
+#include "cli/domain/compare.h"
+
+/* Sets d to the differences after the request.  E_DENIED: it has a command that
+ * no file asks for, or one that the nodes would refuse. */
+enum code against_file_compare(struct differences *d,
+    const struct domain_file *f, const struct request *r, struct session *s,
+    enum wanted_reading reading, struct err *e) MUST_CHECK;
+/* Are the nodes that it admits those that wait in the file's clusters?
+ * E_DENIED: one is not.  Other errors: a cluster cannot be read. */
+enum code against_file_check_nodes(const struct domain_file *f,
+    const struct request *r, const struct cli_args *a,
+    struct err *e) MUST_CHECK;
+
+/* Both, for a signer.  E_DENIED, after a list on a->err, if anything but an
+ * absent object differs.  Otherwise it appends sentences to `verdict`. */
+enum code against_file_judge(const struct domain_file *f,
+    const struct request *r, struct session *s, struct buf *verdict,
+    struct err *e) MUST_CHECK;
+
+#endif

@@ -1,0 +1,283 @@
+/* compare.c -- The settings are compared twice: with what the file states, and
+ * then with the defaults of what it omits. */
+#include "cli/domain/compare.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ca/model/words.h"
+
+struct comparing {
+	struct differences *d;
+	const struct domain_file *f;
+	const struct ca_view *v;
+	bool failed; /* memory ran out */
+};
+
+static void say(struct comparing *c, json_t *list, const char *fmt, ...)
+    PRINTF_LIKE(3, 4);
+static void say(struct comparing *c, json_t *list, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	c->failed |= json_array_append_new(list, json_vsprintf(fmt, ap)) != 0;
+	va_end(ap);
+}
+
+void differences_free(struct differences *d)
+{
+	json_decref(d->absent);
+	json_decref(d->changed);
+	json_decref(d->drift);
+	*d = (struct differences){0};
+}
+
+/* ---- The root ---- */
+
+enum code domain_check_is(
+    const struct domain_file *f, const struct ca_view *v, struct err *e)
+{
+	if (!span_eq_str(v->trust_domain, f->trust_domain))
+		return err_set(e, E_CONFLICT,
+		    "%s describes %s, but the operator directory belongs to "
+		    "%.*s; choose another with --identity",
+		    f->path, f->trust_domain, SPAN_ARG(v->trust_domain));
+	if (f->root.pinned && !ca_view_had_root(v, f->root.sha256))
+		return err_set(e, E_CONFLICT,
+		    "%s pins a root that this operator directory's %s never "
+		    "had, so they are two trust domains of one name; check "
+		    "root.sha256 and --identity",
+		    f->path, f->trust_domain);
+	return E_OK;
+}
+
+static void compare_anchor(struct comparing *c)
+{
+	const struct ca_upstream *u = &c->v->upstream;
+	const char *wanted = c->f->root.anchor;
+
+	if ((u->certs_n > 0) != (wanted != NULL))
+		say(c, c->d->drift,
+		    "The root is %sunder a corporate CA, unlike in the file "
+		    "(quorate root rotate changes that)",
+		    wanted != NULL ? "not " : "");
+	else if (wanted != NULL &&
+		 strcmp(wanted, ca_anchor_word(u->anchor)) != 0)
+		say(c, c->d->drift,
+		    "The trust anchor is %s (quorate root renew --anchor %s "
+		    "changes that)",
+		    ca_anchor_word(u->anchor), wanted);
+}
+
+/* ---- Operators ---- */
+
+static const struct ca_operator *live_operator(
+    const struct ca_view *v, const char *name)
+{
+	for (size_t i = 0; i < v->operators_n; i++)
+		if (!v->operators[i].removed &&
+		    span_eq_str(v->operators[i].name, name))
+			return &v->operators[i];
+	return NULL;
+}
+
+static void compare_operator(
+    struct comparing *c, const struct domain_operator *o)
+{
+	const struct ca_operator *named = live_operator(c->v, o->name);
+	const struct ca_operator *keyed =
+	    ca_view_operator(c->v, buf_span(&o->spki));
+	bool other_key = named != NULL && o->spki.len > 0 && keyed != named;
+	char roles[WORDS_MAX];
+
+	if (keyed != NULL && keyed != named)
+		say(c, c->d->drift, "The key of operator %s %s %.*s", o->name,
+		    keyed->removed ? "was removed, as that of"
+				   : "is registered for",
+		    SPAN_ARG(keyed->name));
+	else if (named == NULL || (other_key && o == &c->f->backup.op))
+		say(c, c->d->absent, "Operator %s is new, with the role %s",
+		    o->name, words_text(role_words, o->roles, roles));
+	else if (other_key)
+		say(c, c->d->drift,
+		    "Operator %s has another key (quorate operator add "
+		    "replaces it)",
+		    o->name);
+	else if (named->roles != o->roles)
+		say(c, c->d->drift,
+		    "Operator %s has the role %s (quorate operator add changes "
+		    "it)",
+		    o->name, words_text(role_words, named->roles, roles));
+}
+
+static void compare_operators(struct comparing *c)
+{
+	for (size_t i = 0; i < c->f->operators_n; i++)
+		compare_operator(c, &c->f->operators[i]);
+	if (c->f->backup.node != NULL)
+		compare_operator(c, &c->f->backup.op);
+	for (size_t i = 0; c->f->lists_operators && i < c->v->operators_n;
+	     i++) {
+		const struct ca_operator *o = &c->v->operators[i];
+		const struct domain_operator *listed =
+		    domain_operator(c->f, o->name);
+
+		if (!o->removed &&
+		    (listed == NULL || live_operator(c->v, listed->name) != o))
+			say(c, c->d->drift,
+			    "Operator %.*s is not in the file (quorate "
+			    "operator remove %.*s)",
+			    SPAN_ARG(o->name), SPAN_ARG(o->name));
+	}
+}
+
+/* ---- Nodes ---- */
+
+const struct ca_node *domain_member(const struct ca_view *v, const char *name)
+{
+	const struct ca_node *found = NULL;
+
+	for (const struct ca_node *n = v->nodes; n < v->nodes + v->nodes_n; n++)
+		if (span_eq_str(n->cluster, name) &&
+		    (found == NULL || (found->removed && !n->removed) ||
+			(found->removed == n->removed && n->id > found->id)))
+			found = n;
+	return found;
+}
+
+static void compare_node(struct comparing *c, const struct domain_node *n)
+{
+	const struct ca_node *is = domain_member(c->v, n->name);
+
+	if (is == NULL && n->in_chart)
+		say(c, c->d->absent, "Node %s is new%s", n->name,
+		    n->witness ? ", as a witness node" : "");
+	else if (is == NULL || is->removed)
+		say(c, c->d->drift,
+		    "Node %s %s (quorate issuer approve %s admits one)",
+		    n->name, is != NULL ? "was removed" : "has not joined",
+		    n->name);
+	else if (is->has_issuer == n->witness)
+		say(c, c->d->drift, "Node %s is %s, unlike in the file",
+		    n->name, n->witness ? "an issuing node" : "a witness node");
+}
+
+static void compare_nodes(struct comparing *c)
+{
+	DOMAIN_EACH_NODE(c->f, n)
+		compare_node(c, n);
+	for (size_t i = 0; i < c->v->nodes_n; i++) {
+		const struct ca_node *n = &c->v->nodes[i];
+		const struct domain_node *listed =
+		    domain_node(c->f, n->cluster);
+		unsigned long long id = n->id;
+
+		if (!n->removed &&
+		    (listed == NULL || domain_member(c->v, listed->name) != n))
+			say(c, c->d->drift,
+			    "Node %llu of cluster %.*s is not in the file "
+			    "(quorate member remove %llu)",
+			    id, SPAN_ARG(n->cluster), id);
+	}
+}
+
+/* ---- Settings ---- */
+
+/* A node's own sentence stands for its cluster. */
+static void compare_stated(struct comparing *c, const struct policy_plan *p)
+{
+	for (size_t i = 0; i < p->n; i++) {
+		const struct ca_admin *one = &p->commands[i];
+		const struct ca_cluster *cluster = &one->u.set_cluster;
+		json_t *lines = json_array_get(p->changes, i);
+		bool is_cluster = one->kind == CA_ADMIN_SET_CLUSTER;
+		bool is_new = is_cluster
+				  ? ca_view_cluster(c->v, cluster->name) == NULL
+				  : one->kind == CA_ADMIN_SET_PROFILE &&
+					ca_view_profile(c->v,
+					    one->u.set_profile.name) == NULL;
+
+		if (!is_new)
+			c->failed |=
+			    json_array_extend(c->d->changed, lines) != 0;
+		else if (!is_cluster ||
+			 domain_node(c->f, cluster->name) == NULL)
+			c->failed |= json_array_append(c->d->absent,
+					 json_array_get(lines, 0)) != 0;
+	}
+}
+
+static void compare_omitted(struct comparing *c, const struct wanted *w)
+{
+	const struct policy_plan *p = wanted_plan(w);
+	json_t *lines = json_array();
+
+	c->failed |= !policy_plan_lines(p, p->n, lines);
+	for (size_t i = 0; i < json_array_size(lines); i++)
+		say(c, c->d->drift,
+		    "The file omits a setting, and its default would change "
+		    "this: %s",
+		    json_string_value(json_array_get(lines, i)));
+	json_decref(lines);
+	for (size_t i = 0; i < c->v->clusters_n; i++)
+		if (!c->v->clusters[i].removed &&
+		    !wanted_names(
+			w, CA_ADMIN_SET_CLUSTER, c->v->clusters[i].name))
+			say(c, c->d->drift, "Cluster %.*s is not in the file",
+			    SPAN_ARG(c->v->clusters[i].name));
+	for (size_t i = 0; i < c->v->profiles_n; i++)
+		if (!wanted_names(
+			w, CA_ADMIN_SET_PROFILE, c->v->profiles[i].name))
+			say(c, c->d->drift, "Profile %.*s is not in the file",
+			    SPAN_ARG(c->v->profiles[i].name));
+}
+
+static enum code compare_settings(struct comparing *c, struct ca_replay *trust,
+    enum wanted_reading reading, struct err *e)
+{
+	struct wanted *stated = NULL, *all = NULL, *exact = NULL;
+	struct err why = {0};
+	enum code rc = wanted_make(&stated, c->f, trust, reading, e);
+
+	/* What a migration leaves to later is no drift. */
+	if (rc == E_OK) {
+		compare_stated(c, wanted_plan(stated));
+		rc = wanted_make(
+		    &all, c->f, wanted_plan(stated)->after, WANTED_ADDED, e);
+	}
+	if (rc == E_OK && wanted_make(&exact, c->f, wanted_plan(all)->after,
+			      WANTED_EXACT, &why) == E_OK)
+		compare_omitted(c, exact);
+	else if (rc == E_OK && why.code == E_DENIED)
+		say(c, c->d->drift,
+		    "The file omits settings that cannot have their defaults: "
+		    "%s",
+		    why.text);
+	else if (rc == E_OK)
+		rc = err_set(e, why.code, "%s", why.text);
+	wanted_free(exact);
+	wanted_free(all);
+	wanted_free(stated);
+	return rc;
+}
+
+enum code differences_find(struct differences *d, const struct domain_file *f,
+    struct ca_replay *trust, enum wanted_reading reading, struct err *e)
+{
+	struct comparing c = {.d = d, .f = f};
+	enum code rc = ca_replay_view(trust, &c.v, e);
+
+	*d = (struct differences){json_array(), json_array(), json_array()};
+	if (rc != E_OK || (rc = domain_check_is(f, c.v, e)) != E_OK)
+		return rc;
+	compare_anchor(&c);
+	compare_nodes(&c);
+	compare_operators(&c);
+	rc = compare_settings(&c, trust, reading, e);
+	return rc == E_OK && (c.failed || d->absent == NULL ||
+				 d->changed == NULL || d->drift == NULL)
+		   ? err_nomem(e)
+		   : rc;
+}

@@ -1,0 +1,29 @@
+/* compare.h -- How a trust configuration differs from quorate.yaml.  `apply`
+ * decides by this, and `sign -f` checks the state after a request with it. */
+#ifndef QUORATE_CLI_DOMAIN_COMPARE_H
+#define QUORATE_CLI_DOMAIN_COMPARE_H
+
+#include "cli/domain/wanted.h"
+
+/* Lists of sentences without their periods.  Starts as {0}. */
+struct differences {
+	json_t *absent;  /* the file has objects that can be added */
+	json_t *changed; /* it states a setting that has another value */
+	json_t *drift;   /* what `apply` does not undo, since it only adds */
+};
+
+/* reading: WANTED_ADDED or WANTED_BESIDE_OLD_CA.  An operator whose key is not
+ * known is compared by name and role.  differences_free follows either way. */
+enum code differences_find(struct differences *d, const struct domain_file *f,
+    struct ca_replay *trust, enum wanted_reading reading,
+    struct err *e) MUST_CHECK;
+void differences_free(struct differences *d);
+
+/* E_CONFLICT unless v is the trust domain that the file names and pins. */
+enum code domain_check_is(const struct domain_file *f, const struct ca_view *v,
+    struct err *e) MUST_CHECK;
+/* The newest node of that cluster that is not removed, or else the newest that
+ * is; NULL: the cluster never had one. */
+const struct ca_node *domain_member(const struct ca_view *v, const char *name);
+
+#endif

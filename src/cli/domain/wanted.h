@@ -1,0 +1,35 @@
+/* wanted.h -- The operators and settings that quorate.yaml asks for, as
+ * commands: what it says, and what its nodes imply. */
+#ifndef QUORATE_CLI_DOMAIN_WANTED_H
+#define QUORATE_CLI_DOMAIN_WANTED_H
+
+#include "cli/domain/file.h"
+#include "cli/policy/plan.h"
+
+enum wanted_reading {
+	WANTED_ADDED, /* what the file omits stays as it is */
+	WANTED_EXACT, /* what it omits has its default */
+	/* As WANTED_ADDED, but the profile istiod is not implied: it would cut
+	 * off a mesh that still has another CA. */
+	WANTED_BESIDE_OLD_CA
+};
+
+struct wanted;
+/* The plan that leads from `trust` to the file.  It admits the operators whose
+ * keys are known and new.  wanted_free follows either way. */
+enum code wanted_make(struct wanted **out, const struct domain_file *f,
+    struct ca_replay *trust, enum wanted_reading reading,
+    struct err *e) MUST_CHECK;
+/* It lasts as long as w. */
+const struct policy_plan *wanted_plan(const struct wanted *w);
+/* Does the file name or imply that cluster or profile? */
+bool wanted_names(
+    const struct wanted *w, enum ca_admin_kind kind, struct span name);
+void wanted_free(struct wanted *w); /* NULL is fine */
+
+/* The policy of a new trust domain; it borrows from *keep.  This also finds the
+ * mistakes in the file's settings that need no trust domain to show. */
+enum code wanted_first_policy(struct wanted **keep, const struct domain_file *f,
+    struct ca_policy *out, struct err *e) MUST_CHECK;
+
+#endif

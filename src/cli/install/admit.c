@@ -1,0 +1,314 @@
+/* admit.c -- Brings the log up to the file: operators, settings and nodes, in
+ * one approval request where the policy needs several signatures.
+ *
+ * That request has a fixed name beside the file.  A run submits it once it has
+ * its signatures, and replaces it only if it no longer leads to the file. */
+#include <string.h>
+#include <unistd.h>
+
+#include "base/fs.h"
+#include "cli/approval/against_file.h"
+#include "cli/change/change.h"
+#include "cli/change/signers.h"
+#include "cli/cmd/approve.h"
+#include "cli/cmd/invite.h"
+#include "cli/domain/directory.h"
+#include "cli/install/install.h"
+#include "cli/term/output.h"
+#include "cli/term/shell_word.h"
+#include "json/json.h"
+
+#define REQUEST "approval.pem"
+
+struct admission {
+	struct install *in;
+	enum wanted_reading reading;
+	struct differences now;
+	char path[PATH_MAX]; /* of the request */
+};
+
+static size_t pending(const struct differences *d)
+{
+	return json_array_size(d->absent) + json_array_size(d->changed);
+}
+
+static enum code compare(struct admission *m, struct err *e)
+{
+	struct session *s = m->in->s;
+	const struct ca_view *v;
+	enum code rc = session_trust(s, &v, e);
+
+	differences_free(&m->now);
+	return rc == E_OK ? differences_find(
+				&m->now, m->in->f, s->trust, m->reading, e)
+			  : rc;
+}
+
+static enum code drop_request(const struct admission *m, struct err *e)
+{
+	return m->in->dry || unlink(m->path) == 0
+		   ? E_OK
+		   : fs_error(e, "cannot delete", m->path);
+}
+
+/* ---- A request that waits ---- */
+
+static bool has_text(const json_t *texts, const json_t *text)
+{
+	for (size_t i = 0; i < json_array_size(texts); i++)
+		if (json_equal(json_array_get(texts, i), text))
+			return true;
+	return false;
+}
+
+static bool is_within(const json_t *some, const json_t *all)
+{
+	for (size_t i = 0; i < json_array_size(some); i++)
+		if (!has_text(all, json_array_get(some, i)))
+			return false;
+	return true;
+}
+
+/* A full request may leave the rest to the next one. */
+static bool leads_to_file(const struct admission *m, const struct request *r,
+    const struct differences *after)
+{
+	bool full =
+	    request_envelope(r)->commands_n + SESSION_COMMANDS >
+	    (r->v->level >= CA_LEVEL_1_2 ? CA_LONG_BATCH_MAX : CA_BATCH_MAX);
+
+	return is_within(after->drift, m->now.drift) &&
+	       (pending(after) == 0 ||
+		   (full && is_within(after->changed, m->now.changed)));
+}
+
+/* *why stays NULL if the request is still of use. */
+static enum code judge(
+    struct admission *m, struct request *r, const char **why, struct err *e)
+{
+	struct install *in = m->in;
+	struct differences after = {0};
+	enum code rc = request_read(r, in->s, m->path, e);
+
+	if (rc == E_CONFLICT || (rc == E_OK && r->logged)) {
+		*why = r->logged ? "was applied" : "has expired or is void";
+		return E_OK;
+	}
+	if (rc != E_OK)
+		return rc;
+	rc = against_file_compare(&after, in->f, r, in->s, m->reading, e);
+	if (rc == E_DENIED || (rc == E_OK && !leads_to_file(m, r, &after)))
+		*why = "no longer leads to the file";
+	else if (rc == E_OK && (rc = against_file_check_nodes(
+				    in->f, r, in->a, e)) == E_DENIED)
+		*why = "admits keys that a node no longer has";
+	differences_free(&after);
+	return *why != NULL ? E_OK : rc;
+}
+
+static void ask_signers(struct admission *m, const struct request *r)
+{
+	const struct domain_file *f = m->in->f;
+	const struct ca_envelope *env = request_envelope(r);
+	size_t more = request_wanted(r) - request_signatures(r);
+	struct buf names = {0};
+	size_t could = signers_names(&names, r->v, env, false);
+	char until[32], some[32] = "";
+
+	if (could > more)
+		(void)snprintf(some, sizeof(some), "%zu of ", more);
+	install_say(m->in, STEP_ASK,
+	    "%s%.*s must sign %s by %s; commit it with %s, or send them both",
+	    some, SPAN_ARG(names), m->path,
+	    time_said(until, env->expires_ms / 1000), f->path);
+	/* With -f, the signer would refuse because of an older difference. */
+	if (f->lists_operators && json_array_size(m->now.drift) == 0)
+		install_next(m->in, "quorate sign %s -f %s --yes",
+		    SHELL_WORD(m->path), SHELL_WORD(f->path));
+	else
+		install_next(
+		    m->in, "quorate sign %s --yes", SHELL_WORD(m->path));
+	m->in->halted = true;
+	buf_free(&names);
+}
+
+static enum code submit(struct admission *m, struct err *e)
+{
+	struct cli_args args = {
+	    .command = cli_submit, .operands = {m->path}, .operands_n = 1};
+	struct buf unused = {0};
+	enum code rc;
+
+	if (!install_do(
+		m->in, "submit %s, which has its signatures", m->path)) {
+		m->in->halted = true;
+		return E_OK;
+	}
+	rc = install_call(m->in, &args, &unused, e);
+	buf_free(&unused);
+	if (rc == E_OK)
+		rc = drop_request(m, e);
+	return rc == E_OK ? compare(m, e) : rc;
+}
+
+static enum code take_request(struct admission *m, struct err *e)
+{
+	struct request r = {0};
+	const char *why = NULL;
+	enum code rc = judge(m, &r, &why, e);
+
+	if (rc == E_OK && why != NULL) {
+		(void)install_do(m->in, "delete %s, which %s", m->path, why);
+		rc = drop_request(m, e);
+	} else if (rc == E_OK && request_signatures(&r) < request_wanted(&r)) {
+		ask_signers(m, &r);
+	} else if (rc == E_OK) {
+		rc = submit(m, e);
+	}
+	request_free(&r);
+	return rc;
+}
+
+/* ---- A new change ---- */
+
+static enum code stage_node(struct install *in, struct site *s, struct err *e)
+{
+	struct join_request r = {0};
+	const struct ca_view *v;
+	enum code rc = session_trust(in->s, &v, e);
+
+	if (rc != E_OK || domain_member(v, s->n->name) != NULL)
+		return rc;
+	if ((rc = invite_through_secret(in->s, &s->node, &r, e)) == E_OK)
+		rc = r.node.has_issuer == s->n->witness
+			 ? err_set(e, E_CONFLICT,
+			       "its chart has another value of witness than "
+			       "the file")
+			 : approve_stage(in->a, in->s, &r, e);
+	join_request_free(&r);
+	return rc == E_OK ? rc : err_wrap(e, rc, "node %s", s->n->name);
+}
+
+static enum code stage_all(struct admission *m, struct err *e)
+{
+	struct install *in = m->in;
+	struct session *s = in->s;
+	struct wanted *w = NULL;
+	enum code rc = wanted_make(&w, in->f, s->trust, m->reading, e);
+
+	s->change->copy_to = m->path;
+	s->change->only_requests = s->change->repeats = true;
+	founding_lend_key(in);
+	if (rc == E_OK)
+		rc = policy_plan_stage(wanted_plan(w), s, NULL, e);
+	INSTALL_EACH_SITE(in, site)
+		if (rc == E_OK)
+			rc = stage_node(in, site, e);
+	if (rc == E_OK)
+		rc = session_settle(s, e);
+	s->change->copy_to = NULL;
+	/* It would sign successors again, for a second request. */
+	EVP_PKEY_free(s->root_key);
+	s->root_key = NULL;
+	wanted_free(w);
+	return rc;
+}
+
+static enum code is_administrator(struct install *in, bool *is, struct err *e)
+{
+	const struct ca_operator *me;
+	const struct ca_view *v;
+	struct buf spki = {0};
+	enum code rc = directory_spki(in->dir, &spki, e);
+
+	if (rc == E_OK && (rc = session_seen(in->s, &v, e)) == E_OK) {
+		me = ca_view_operator(v, buf_span(&spki));
+		*is = me != NULL && (me->roles & CA_ROLE_ADMIN) != 0;
+	}
+	buf_free(&spki);
+	return rc;
+}
+
+static void list_changes(struct admission *m)
+{
+	const json_t *const lists[] = {m->now.absent, m->now.changed};
+
+	for (size_t k = 0; k < 2; k++)
+		for (size_t i = 0; i < json_array_size(lists[k]); i++)
+			(void)install_do(m->in, "sign: %s",
+			    json_string_value(json_array_get(lists[k], i)));
+}
+
+static enum code change(struct admission *m, struct err *e)
+{
+	struct install *in = m->in;
+	bool may = in->dry;
+	enum code rc = may ? E_OK : is_administrator(in, &may, e);
+
+	if (rc == E_OK && !may)
+		install_say(in, STEP_ASK,
+		    "an administrator must run this command, because the log "
+		    "lacks %zu of the file's changes",
+		    pending(&m->now));
+	else if (rc == E_OK)
+		list_changes(m);
+	if (rc != E_OK || !may || in->dry) {
+		in->halted = true;
+		return rc;
+	}
+	rc = stage_all(m, e);
+	if (rc == E_DENIED && in->s->change->ordered)
+		return take_request(m, e);
+	return rc == E_OK ? compare(m, e) : rc;
+}
+
+/* ---- The step ---- */
+
+static enum code choose_reading(struct admission *m, struct err *e)
+{
+	enum code rc = E_OK;
+
+	m->reading = WANTED_ADDED;
+	INSTALL_EACH_SITE(m->in, s)
+		if (rc == E_OK && !s->n->witness &&
+		    (rc = site_read_mesh(s, e)) == E_OK && site_has_old_ca(s))
+			m->reading = WANTED_BESIDE_OLD_CA;
+	return rc;
+}
+
+static void tell_drift(struct admission *m)
+{
+	for (size_t i = 0; i < json_array_size(m->now.drift); i++)
+		install_say(m->in, STEP_ASK,
+		    "change the file or the trust domain, because apply only "
+		    "adds: %s",
+		    json_string_value(json_array_get(m->now.drift, i)));
+}
+
+enum code step_admit(struct install *in, struct err *e)
+{
+	struct admission m = {.in = in};
+	enum code rc = domain_path(in->f, REQUEST, m.path, e);
+
+	if (rc == E_OK && (rc = choose_reading(&m, e)) == E_OK &&
+	    (rc = install_backup_key(in, e)) == E_OK)
+		rc = compare(&m, e);
+	if (rc == E_OK && !fs_is_absent(m.path))
+		rc = take_request(&m, e);
+	if (rc == E_OK && !in->halted && pending(&m.now) > 0)
+		rc = change(&m, e);
+	if (rc == E_OK && !in->halted && pending(&m.now) > 0)
+		rc = err_set(e, E_CONFLICT,
+		    "the log still differs from the file after the change: %s",
+		    json_string_value(json_array_get(
+			json_array_size(m.now.absent) > 0 ? m.now.absent
+							  : m.now.changed,
+			0)));
+	if (rc == E_OK && !in->halted)
+		install_say(in, STEP_DONE,
+		    "the log has the file's operators, nodes and settings");
+	if (rc == E_OK)
+		tell_drift(&m);
+	differences_free(&m.now);
+	return rc;
+}

@@ -1,0 +1,436 @@
+/* clusters.c -- Gives each cluster its namespaces, its seal key and the chart,
+ * or under GitOps waits for them. */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "base/clock.h"
+#include "base/fs.h"
+#include "base/text.h"
+#include "cli/install/install.h"
+#include "cli/install/objects.h"
+#include "cli/kube/kubectl_process.h"
+#include "cli/kube/yaml_json.h"
+#include "cli/term/output.h"
+#include "cli/term/shell_word.h"
+#include "cli/term/terminal.h"
+
+#define SEAL_KEY_LEN 32
+#define HELM_PATIENCE_S 15
+
+/* ---- What the chart needs ---- */
+
+static enum code create_missing(
+    struct install *in, struct site *s, json_t *object, struct err *e)
+{
+	const json_t *metadata = json_object_get(object, "metadata");
+	const char *kind = output_string(object, "kind");
+	const char *name = output_string(metadata, "name");
+	const char *ns = output_string(metadata, "namespace");
+	const struct kubectl k = {
+	    s->n->context, ns[0] != '\0' ? ns : DOMAIN_NAMESPACE};
+	bool is = false;
+	enum code rc = site_has(&k, kind, name, &is, e);
+
+	if (rc != E_OK || is)
+		return rc;
+	/* The migration creates istiod's Secret when the mesh is ready. */
+	if (strcmp(kind, "Secret") == 0 &&
+	    ((rc = site_read_mesh(s, e)) != E_OK || site_has_old_ca(s)))
+		return rc;
+	return install_do(in, "%s: create the %s %s", s->n->name, kind, name)
+		   ? kubectl_create(&k, object, false, e)
+		   : E_OK;
+}
+
+static enum code create_base(struct install *in, struct site *s, struct err *e)
+{
+	json_t *all = objects_base(in->f, s->n);
+	enum code rc = all != NULL ? E_OK : err_nomem(e);
+
+	for (size_t i = 0; rc == E_OK && i < json_array_size(all); i++)
+		rc = create_missing(in, s, json_array_get(all, i), e);
+	json_decref(all);
+	return rc;
+}
+
+/* ---- The seal key ---- */
+
+/* Can a volume have keys that a lost seal key has sealed?  If the log cannot be
+ * read, it can. */
+static enum code may_be_sealed(
+    struct install *in, struct site *s, bool *may, struct err *e)
+{
+	const struct ca_node *member;
+	const struct ca_view *v;
+	enum code rc = E_OK;
+
+	*may = in->founded && in->s == NULL;
+	if (s->has_chart && s->node.config.seal_key_file[0] == '\0') {
+		*may = false; /* the node moves its keys under a new one */
+		return E_OK;
+	}
+	if (in->s != NULL && (rc = session_seen(in->s, &v, e)) == E_OK) {
+		member = domain_member(v, s->n->name);
+		*may = member != NULL && !member->removed;
+	}
+	if (rc == E_OK && !*may && s->has_chart) {
+		struct join_request r = {0};
+
+		rc = kube_node_asked(&s->node, &r, e);
+		*may = rc == E_OK;
+		join_request_free(&r);
+	}
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+/* `kubectl create` fails if another run has been faster. */
+static enum code create_seal_key(
+    struct site *s, const char *entry, struct err *e)
+{
+	uint8_t key[SEAL_KEY_LEN];
+	char hex[2 * SEAL_KEY_LEN + 1];
+	json_t *secret;
+	enum code rc;
+
+	random_bytes(key, sizeof(key));
+	hex_encode(hex, key, sizeof(key));
+	secret = json_pack("{s:s, s:s, s:{s:s}, s:{s:s}}", "apiVersion", "v1",
+	    "kind", "Secret", "metadata", "name", OBJECTS_SEAL_SECRET,
+	    "stringData", entry[0] != '\0' ? entry : "key", hex);
+	rc = secret != NULL ? kubectl_create(&s->kubectl, secret, false, e)
+			    : err_nomem(e);
+	json_decref(secret);
+	sodium_memzero(key, sizeof(key));
+	sodium_memzero(hex, sizeof(hex));
+	return rc;
+}
+
+/* A Secret of another name is the user's own, as from a secret store. */
+static enum code give_seal_key(
+    struct install *in, struct site *s, const json_t *values, struct err *e)
+{
+	const json_t *seal = json_object_get(values, "sealKey");
+	bool is = false, may = false;
+	enum code rc;
+
+	if (strcmp(output_string(seal, "secretName"), OBJECTS_SEAL_SECRET) != 0)
+		return E_OK;
+	rc = site_has(&s->kubectl, "secret", OBJECTS_SEAL_SECRET, &is, e);
+	if (rc != E_OK || is || (rc = may_be_sealed(in, s, &may, e)) != E_OK)
+		return rc;
+	if (may) {
+		install_say(in, STEP_BLOCKED,
+		    "the Secret " OBJECTS_SEAL_SECRET " is missing in cluster "
+		    "%s, and a new one would not open that node's keys. "
+		    "Restore it from your copy. If there is none, follow "
+		    "docs/how-to/replace-node.md",
+		    s->n->name);
+		in->halted = true;
+		return E_OK;
+	}
+	return install_do(in,
+		   "%s: create the seal key, Secret " OBJECTS_SEAL_SECRET
+		   "; keep a copy outside the cluster",
+		   s->n->name)
+		   ? create_seal_key(s, output_string(seal, "key"), e)
+		   : E_OK;
+}
+
+/* ---- Helm ---- */
+
+#define HELM(s, verb, ...)                                                     \
+	((const char *const[]){"helm", verb, DOMAIN_RELEASE, "--kube-context", \
+	    (s)->n->context, "--namespace", DOMAIN_NAMESPACE, __VA_ARGS__,     \
+	    NULL})
+
+/* *release stays NULL if there is none. */
+static enum code read_release(struct site *s, json_t **release, struct err *e)
+{
+	struct buf text = {0};
+	struct kubectl_process p = {.out = &text};
+	enum code rc =
+	    kubectl_process_run(&p, HELM(s, "status", "--output=json"), e);
+
+	if (rc == E_UNAVAILABLE &&
+	    kubectl_process_said(&p, "release: not found"))
+		rc = E_OK;
+	else if (rc == E_OK && (*release = json_loadb((const char *)text.p,
+				    text.len, 0, NULL)) == NULL)
+		rc = err_set(e, E_UNAVAILABLE, "helm status printed no JSON");
+	kubectl_process_free(&p);
+	buf_free(&text);
+	return rc;
+}
+
+static const char *state_of(const json_t *release)
+{
+	return output_string(json_object_get(release, "info"), "status");
+}
+
+static bool is_pending(const json_t *release)
+{
+	return strncmp(state_of(release), "pending", strlen("pending")) == 0;
+}
+
+/* The Helm of a run that was killed may still be at work. */
+static enum code await_release(
+    struct install *in, struct site *s, json_t **release, struct err *e)
+{
+	enum code rc = read_release(s, release, e);
+
+	for (int i = 0; rc == E_OK && !in->dry && is_pending(*release) &&
+			i < HELM_PATIENCE_S;
+	     i++) {
+		terminal_waits("another run of Helm");
+		(void)sleep(1);
+		json_decref(*release);
+		*release = NULL;
+		if ((rc = read_release(s, release, e)) == E_OK)
+			rc = site_open(in, s, e);
+	}
+	return rc;
+}
+
+/* Values that were set by hand stay. */
+static enum code run_helm(struct install *in, struct site *s, struct err *e)
+{
+	char chart[PATH_MAX], real[PATH_MAX], values[PATH_MAX];
+	struct kubectl_process p = {0};
+	enum code rc = install_rendered(in, "chart", "", chart, e);
+
+	if (rc == E_OK && realpath(chart, real) == NULL)
+		rc = fs_error(e, "cannot access", chart);
+	if (rc == E_OK)
+		rc = install_rendered(
+		    in, s->n->name, "values/quorate.yaml", values, e);
+	if (rc == E_OK)
+		rc = kubectl_process_run(&p,
+		    HELM(s, "upgrade", real, "--install", "--reuse-values",
+			"--values", values),
+		    e);
+	kubectl_process_free(&p);
+	return rc == E_OK ? site_open(in, s, e)
+			  : err_wrap(e, rc, "cluster %s", s->n->name);
+}
+
+/* Sets *same if the node runs the version of rendered/chart. */
+static enum code compare_versions(
+    struct install *in, struct site *s, bool *same, struct err *e)
+{
+	char path[PATH_MAX];
+	struct buf text = {0};
+	json_t *map = NULL, *chart = NULL;
+	const char *wanted = QUORATE_VERSION;
+	enum code rc = install_rendered(in, "chart", "Chart.yaml", path, e);
+
+	if (rc == E_OK &&
+	    fs_read(path, SESSION_FILE_MAX, &text, NULL) == E_OK) {
+		chart = yaml_json(buf_span(&text));
+		wanted = output_string(chart, "appVersion");
+	}
+	if (rc == E_OK)
+		rc = kubectl_get(
+		    &s->kubectl, "configmap", DOMAIN_RELEASE, &map, e);
+	*same =
+	    strcmp(wanted,
+		output_string(
+		    json_object_get(json_object_get(map, "metadata"), "labels"),
+		    "app.kubernetes.io/version")) == 0;
+	json_decref(map);
+	json_decref(chart);
+	buf_free(&text);
+	return rc;
+}
+
+/* The first other member that does not run its present configuration. */
+static enum code find_restarting(struct install *in, const struct site *but,
+    const char **name, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_seen(in->s, &v, e);
+
+	INSTALL_EACH_SITE(in, s) {
+		const struct ca_node *member =
+		    rc == E_OK ? domain_member(v, s->n->name) : NULL;
+		bool settled = true;
+
+		if (s != but && member != NULL && !member->removed)
+			rc = site_is_settled(s, &settled, e);
+		if (!settled && *name == NULL)
+			*name = s->n->name;
+	}
+	return rc;
+}
+
+/* An upgrade restarts the node, so those that serve go one at a time. */
+static enum code wait_for_turn(
+    struct install *in, struct site *s, bool *may, struct err *e)
+{
+	uint64_t until = clock_mono_ms() + 2ULL * INSTALL_PATIENCE_S * 1000;
+	const char *other = NULL;
+	enum code rc = kube_node_ready(&s->node, may, e);
+
+	*may = !*may || !in->founded || (in->dry && in->s != NULL);
+	while (rc == E_OK && !*may && in->s != NULL) {
+		other = NULL;
+		rc = find_restarting(in, s, &other, e);
+		*may = other == NULL;
+		if (*may || clock_mono_ms() > until)
+			break;
+		terminal_waits("a node that restarts");
+		(void)sleep(1);
+	}
+	if (rc == E_OK && !*may)
+		install_say(in, STEP_ASK,
+		    "new values restart the node in %s, so %s%s must be back "
+		    "first",
+		    s->n->name, other != NULL ? "the node in " : "the quorum",
+		    other != NULL ? other : "");
+	return rc;
+}
+
+static enum code upgrade(struct install *in, struct site *s, struct err *e)
+{
+	bool same = true, may = true;
+	enum code rc = E_OK;
+
+	if (s->has_chart && (rc = compare_versions(in, s, &same, e)) == E_OK &&
+	    same)
+		rc = wait_for_turn(in, s, &may, e);
+	if (rc == E_OK && !same)
+		install_say(in, STEP_BLOCKED,
+		    "the node in %s needs new values, but runs another version "
+		    "than rendered/chart; upgrade first "
+		    "(docs/how-to/upgrade.md)",
+		    s->n->name);
+	if (rc != E_OK || !same || !may)
+		return rc;
+	if (!install_do(in, "%s: %s", s->n->name,
+		s->has_chart ? "give the chart its new values, which may "
+			       "restart the node"
+			     : "install the chart"))
+		return E_OK;
+	in->restarted |= s->has_chart;
+	return run_helm(in, s, e);
+}
+
+/* A standby that runs has changed these two, and `standby.sh stop` resets them.
+ */
+static bool serves_standby(const struct site *s)
+{
+	return s->n->istiod == ISTIOD_STANDBY && s->has_chart &&
+	       s->node.config.kubernetes_istiod;
+}
+
+static enum code install_chart(
+    struct install *in, struct site *s, json_t *values, struct err *e)
+{
+	json_t *release = NULL;
+	enum code rc = await_release(in, s, &release, e);
+	const char *state = state_of(release);
+
+	if (rc != E_OK) {
+		(void)err_wrap(e, rc, "cluster %s", s->n->name);
+	} else if (is_pending(release)) {
+		install_say(in, STEP_ASK,
+		    "Helm is changing the release in %s, or was killed while "
+		    "it "
+		    "did; in that case, delete its record of the unfinished "
+		    "change",
+		    s->n->name);
+		install_next(in,
+		    "kubectl --context %s --namespace " DOMAIN_NAMESPACE
+		    " delete secret --selector owner=helm,name=" DOMAIN_RELEASE
+		    ",status=%s",
+		    SHELL_WORD(s->n->context), SHELL_WORD(state));
+		in->halted = true;
+	} else if (strcmp(state, "deployed") == 0 && s->has_chart &&
+		   (serves_standby(s) ||
+		       objects_contain(
+			   json_object_get(release, "config"), values))) {
+		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
+	} else {
+		rc = upgrade(in, s, e);
+	}
+	json_decref(release);
+	return rc;
+}
+
+/* ---- The step ---- */
+
+static enum code await_sync(struct install *in, struct site *s, struct err *e)
+{
+	char base[PATH_MAX];
+	enum code rc = install_rendered(in, s->n->name, "base", base, e);
+
+	if (s->has_chart) {
+		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
+		return rc;
+	}
+	install_say(in, STEP_ASK,
+	    "commit rendered/, and let your GitOps controller sync %s%s to "
+	    "cluster %s",
+	    base,
+	    in->f->install.flux_path != NULL
+		? ""
+		: " and rendered/chart with values/quorate.yaml",
+	    s->n->name);
+	in->halted = true;
+	return rc;
+}
+
+static enum code prepare(struct install *in, struct site *s, struct err *e)
+{
+	json_t *values = objects_node_values(in->f, s->n);
+	bool gitops = in->f->install.gitops, was_halted = in->halted;
+	enum code rc = values != NULL ? site_open(in, s, e) : err_nomem(e);
+
+	in->halted = false;
+	if (rc == E_OK)
+		rc = gitops ? await_sync(in, s, e) : create_base(in, s, e);
+	if (rc == E_OK && !in->halted)
+		rc = give_seal_key(in, s, values, e);
+	if (rc == E_OK && !in->halted && !gitops)
+		rc = install_chart(in, s, values, e);
+	in->halted |= was_halted;
+	json_decref(values);
+	return rc;
+}
+
+/* The address enters the log, so a node needs one before it is admitted. */
+static void await_address(struct install *in, struct site *s)
+{
+	uint64_t until = clock_mono_ms() + INSTALL_PATIENCE_S * 1000ULL;
+	struct err why = {0};
+	char host[256];
+
+	while (kube_node_host(&s->node, host, &why) != E_OK) {
+		if (in->dry || clock_mono_ms() > until) {
+			install_say(in, STEP_ASK, "%s", why.text);
+			in->halted = true;
+			break;
+		}
+		terminal_waits("a load balancer");
+		(void)sleep(1);
+	}
+}
+
+enum code step_clusters(struct install *in, struct err *e)
+{
+	enum code rc = E_OK;
+
+	/* Nothing is changed while any context is wrong. */
+	INSTALL_EACH_SITE(in, s)
+		if (rc == E_OK)
+			rc = site_open(in, s, e);
+	INSTALL_EACH_SITE(in, s)
+		if (rc == E_OK)
+			rc = prepare(in, s, e);
+	INSTALL_EACH_SITE(in, s)
+		if (rc == E_OK && s->has_chart && !in->halted)
+			await_address(in, s);
+	return rc;
+}

@@ -1,0 +1,237 @@
+/* founding.c -- Makes or reopens the root key with the code of `init`. */
+#include "cli/install/founding.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/fs.h"
+#include "base/text_file.h"
+#include "cli/keys/ca_key.h"
+#include "cli/keys/key_uri.h"
+#include "cli/roots/kept_options.h"
+#include "cli/roots/new_root.h"
+#include "cli/session/root_key.h"
+
+void founding_free(struct founding *g)
+{
+	if (g == NULL)
+		return;
+	EVP_PKEY_free(g->p.root_key.key);
+	EVP_PKEY_free(g->p.operator_key.key);
+	init_root_free(&g->root);
+	pki_wipe(&g->operator_file);
+	wanted_free(g->wanted);
+	free(g);
+}
+
+void founding_lend_key(struct install *in)
+{
+	EVP_PKEY *key =
+	    in->founding != NULL ? in->founding->p.root_key.key : NULL;
+
+	if (key != NULL && in->s->root_key == NULL && EVP_PKEY_up_ref(key) == 1)
+		in->s->root_key = key;
+}
+
+/* ---- The file's root, as options ---- */
+
+/* pki/mesh-ca.p7b is requested with pki/mesh-ca.csr. */
+static enum code name_request(struct founding *g, struct err *e)
+{
+	const char *slash = strrchr(g->chain, '/');
+	const char *dot = strrchr(slash != NULL ? slash : g->chain, '.');
+	size_t len = dot != NULL ? (size_t)(dot - g->chain) : strlen(g->chain);
+
+	if (snprintf(g->csr, PATH_MAX, "%.*s.csr", (int)len, g->chain) >=
+		PATH_MAX ||
+	    strcmp(g->csr, g->chain) == 0)
+		return err_set(e, E_INVAL,
+		    "root.chain names the corporate CA's answer; choose a name "
+		    "such as pki/mesh-ca.p7b");
+	return E_OK;
+}
+
+static enum code add_corporate(
+    struct founding *g, const struct domain_file *f, struct err *e)
+{
+	const struct yaml_value *crls = f->root.crls, *urls = f->root.crl_urls;
+	enum code rc = domain_path(f, f->root.chain, g->chain, e);
+
+	if (rc != E_OK || (rc = name_request(g, e)) != E_OK ||
+	    (rc = cli_add(&g->args, "--chain", g->chain, e)) != E_OK)
+		return rc;
+	if ((crls != NULL && crls->n > CA_UPSTREAM_MAX) ||
+	    (urls != NULL && urls->n > CA_UPSTREAM_MAX))
+		return err_set(e, E_INVAL,
+		    "root.crls and root.crl-urls take at most %d values",
+		    CA_UPSTREAM_MAX);
+	for (size_t i = 0; rc == E_OK && crls != NULL && i < crls->n; i++)
+		if ((rc = domain_path(f, crls->items[i].value->trimmed,
+			 g->crls[i], e)) == E_OK)
+			rc = cli_add(&g->args, "--crl", g->crls[i], e);
+	for (size_t i = 0; urls != NULL && i < urls->n; i++) {
+		g->args.options[g->args.options_n].name = "--crl-url";
+		g->args.options[g->args.options_n++].value =
+		    urls->items[i].value->trimmed;
+	}
+	return rc;
+}
+
+static enum code add_options(struct install *in, struct err *e)
+{
+	const struct domain_file *f = in->f;
+	struct founding *g = in->founding;
+	const char *const given[][2] = {{"--subject", f->root.subject},
+	    {"--key", f->root.key}, {"--root-key", f->root.key_uri},
+	    {"--anchor", f->root.anchor},
+	    {"--passphrase-file", cli_value(in->a, "--passphrase-file")}};
+	enum code rc = E_OK;
+
+	g->args = (struct cli_args){.command = in->a->command,
+	    .form = FORM_TABLE,
+	    .out = in->a->err,
+	    .err = in->a->err};
+	for (size_t i = 0; rc == E_OK && i < sizeof(given) / sizeof(*given);
+	     i++)
+		rc = cli_add(&g->args, given[i][0], given[i][1], e);
+	if (rc == E_OK && f->root.chain != NULL)
+		rc = add_corporate(g, f, e);
+	if (rc == E_OK && (rc = corporate_usage(&g->args, true, e)) == E_OK)
+		rc = new_root_subject(&g->root.subject, &g->args, e);
+	return rc == E_OK ? rc : err_wrap(e, rc, "%s: root", f->path);
+}
+
+enum code founding_begin(struct install *in, struct err *e)
+{
+	struct founding *g = in->founding = calloc(1, sizeof(*g));
+	enum code rc;
+
+	if (g == NULL)
+		return err_nomem(e);
+	if ((rc = wanted_first_policy(&g->wanted, in->f, &g->policy, e)) !=
+	    E_OK)
+		return rc;
+	g->p = (struct datadir_init){.trust_domain = in->f->trust_domain,
+	    .cluster = in->f->nodes[0].name,
+	    .admin_dir = in->dir,
+	    .founders = g->founders,
+	    .pending = true,
+	    .policy = &g->policy,
+	    .admin_signatures = g->policy.admin_signatures,
+	    .name_constraints = g->policy.name_constraints,
+	    .issuer_exts = g->policy.issuer_exts};
+	return add_options(in, e);
+}
+
+/* ---- Its place ---- */
+
+static enum code read_note(const char *dir, char out[PATH_MAX], struct err *e)
+{
+	struct buf text = {0};
+	enum code rc = datadir_get(dir, OPERATOR_KEY_DIR, &text, e);
+
+	(void)span_copy(out, PATH_MAX, text_trim(buf_span(&text)));
+	buf_free(&text);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+static enum code choose_dir(
+    struct install *in, const char *noted, struct err *e)
+{
+	struct founding *g = in->founding;
+	const char *given = root_key_dir_given(in->a);
+	char own[PATH_MAX];
+	enum code rc = kept_path(own, in->dir, e);
+
+	if (rc == E_OK)
+		rc = kept_path(g->key_dir,
+		    given != NULL      ? given
+		    : noted[0] != '\0' ? noted
+				       : in->dir,
+		    e);
+	if (rc != E_OK)
+		return rc;
+	g->p.root_key_dir = strcmp(g->key_dir, own) != 0 ? g->key_dir : NULL;
+	if (noted[0] == '\0')
+		noted = own;
+	if (strcmp(noted, g->key_dir) != 0 && datadir_has(noted, ROOT_KEY))
+		return err_set(e, E_CONFLICT,
+		    "an earlier run wrote the root key to %s; leave out "
+		    "--root-key-dir, or move root.key to %s",
+		    noted, g->key_dir);
+	return E_OK;
+}
+
+enum code founding_find_key(struct install *in, bool *exists, struct err *e)
+{
+	struct founding *g = in->founding;
+	char noted[PATH_MAX];
+	enum code rc = read_note(in->dir, noted, e);
+
+	if (rc != E_OK || (rc = choose_dir(in, noted, e)) != E_OK)
+		return rc;
+	rc = datadir_find(g->key_dir, ROOT_KEY, e);
+	*exists = rc == E_OK;
+	if (rc != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
+	/* The corporate CA's answer shows whether a colleague's key fits. */
+	if (g->p.root_key_dir == NULL || strcmp(noted, g->key_dir) == 0 ||
+	    (in->f->root.chain != NULL &&
+		(!fs_is_absent(g->chain) || !fs_is_absent(g->csr))))
+		return E_OK;
+	return err_set(e, E_EXISTS,
+	    "%s/root.key was not made by this operator directory, and may "
+	    "belong to another trust domain; choose another --root-key-dir",
+	    g->key_dir);
+}
+
+/* ---- The key ---- */
+
+static enum code store(struct install *in, struct err *e)
+{
+	struct founding *g = in->founding;
+	char line[PATH_MAX + 1];
+	enum code rc = fs_mkdirs(g->key_dir, 0700, e);
+
+	(void)snprintf(line, sizeof(line), "%s\n", g->key_dir);
+	if (rc == E_OK && g->p.root_key_dir != NULL)
+		rc = datadir_put(
+		    in->dir, OPERATOR_KEY_DIR, span_str(line), 0644, e);
+	if (rc != E_OK)
+		return rc;
+	if (g->p.root_key.uri != NULL)
+		return datadir_put(
+		    g->key_dir, ROOT_KEY, span_str(g->p.root_key.uri), 0600, e);
+	return root_key_put(g->key_dir, ROOT_KEY, g->p.root_key.key,
+	    buf_span(&g->root.passphrase), false, e);
+}
+
+enum code founding_make_key(struct install *in, struct err *e)
+{
+	struct founding *g = in->founding;
+	enum code rc = ca_key_take(
+	    &g->args, ca_level_max(), CA_KEY_P256, &g->p.root_key, NULL, e);
+
+	if (rc == E_OK && g->p.root_key.uri == NULL &&
+	    (rc = passphrase_get(&g->args, true, &g->root.passphrase, e)) ==
+		E_OK)
+		rc = datadir_check_passphrase(buf_span(&g->root.passphrase), e);
+	return rc == E_OK ? store(in, e) : rc;
+}
+
+enum code founding_open_key(struct install *in, struct err *e)
+{
+	struct founding *g = in->founding;
+	struct buf *stored = &g->root.stored;
+	enum code rc;
+
+	if (g->p.root_key.key != NULL)
+		return E_OK;
+	if ((rc = datadir_get(g->key_dir, ROOT_KEY, stored, e)) != E_OK)
+		return rc;
+	if (key_uri_is(buf_span(stored)) && buf_add_u8(stored, 0))
+		g->p.root_key.uri = (const char *)stored->p;
+	return new_root_reopen(
+	    &g->args, g->key_dir, ROOT_KEY, &g->p.root_key.key, e);
+}

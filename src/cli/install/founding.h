@@ -1,0 +1,32 @@
+/* founding.h -- The root key of a trust domain that `apply` is to found.
+ *
+ * The operator directory notes where the key goes before it is written, so a
+ * repeated run knows its own key from another trust domain's. */
+#ifndef QUORATE_CLI_INSTALL_FOUNDING_H
+#define QUORATE_CLI_INSTALL_FOUNDING_H
+
+#include "cli/install/install.h"
+#include "cli/roots/init_root.h"
+
+struct founding {
+	struct cli_args args; /* the file's section root, as options of init */
+	char chain[PATH_MAX], csr[PATH_MAX], key_dir[PATH_MAX];
+	char crls[CA_UPSTREAM_MAX][PATH_MAX];
+	struct wanted *wanted; /* the policy borrows from it */
+	struct ca_policy policy;
+	struct datadir_founder founders[CA_FOUNDERS_MAX];
+	struct datadir_init p;
+	struct init_root root;
+	struct buf operator_file;
+};
+
+/* Sets in->founding, with the policy and the root's options. */
+enum code founding_begin(struct install *in, struct err *e) MUST_CHECK;
+/* Sets the key's place, and *exists.  E_EXISTS: another's key is there. */
+enum code founding_find_key(
+    struct install *in, bool *exists, struct err *e) MUST_CHECK;
+/* Each of these sets p.root_key. */
+enum code founding_make_key(struct install *in, struct err *e) MUST_CHECK;
+enum code founding_open_key(struct install *in, struct err *e) MUST_CHECK;
+
+#endif

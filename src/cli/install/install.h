@@ -1,0 +1,125 @@
+/* install.h -- One run of `quorate apply` for a quorate.yaml (ADR 110).
+ *
+ * A run keeps no state of its own.  Each step reads the operator directory, the
+ * log and the clusters, does what is left, and reports that in the plan.  A
+ * step that cannot finish sets `halted`, and the later ones are only named. */
+#ifndef QUORATE_CLI_INSTALL_INSTALL_H
+#define QUORATE_CLI_INSTALL_INSTALL_H
+
+#include "cli/domain/compare.h"
+#include "cli/kube/kube_node.h"
+#include "cli/kube/mesh.h"
+
+enum step_state {
+	STEP_DONE,
+	STEP_DO,      /* only in a dry run; a real one turns it into done */
+	STEP_ASK,     /* a person or another program must act */
+	STEP_BLOCKED, /* something is wrong that `apply` does not repair */
+	STEP_LATER
+};
+
+/* A node of the file, and its cluster. */
+struct site {
+	const struct domain_node *n;
+	struct kubectl kubectl; /* the node's namespace */
+	struct kube_node node;  /* if has_chart */
+	bool has_chart;
+	struct mesh mesh; /* if has_mesh */
+	bool has_mesh;
+};
+
+struct install {
+	struct cli_args *a;
+	struct domain_file *f;
+	const char *dir; /* the operator directory */
+	bool dry;
+	struct site sites[DOMAIN_NODES_MAX]; /* those with the chart */
+	size_t sites_n;
+
+	bool founded;
+	bool restarted; /* this run has given a running node new values */
+	/* NULL unless the trust domain exists and has a quorum. */
+	struct session *s;
+	struct err unreached;      /* why, if it exists */
+	struct founding *founding; /* founding.h */
+
+	json_t *plan;        /* rows of {step, state, text, next?} */
+	const char *step;    /* the name of the one that runs */
+	bool halted, failed; /* failed: memory ran out */
+};
+
+#define INSTALL_EACH_SITE(in, s)                                               \
+	for (struct site *s = (in)->sites; s < (in)->sites + (in)->sites_n; s++)
+
+/* ---- plan.c ---- */
+
+/* Adds a row.  The text is a clause in lower case, without a period. */
+void install_say(struct install *in, enum step_state state, const char *fmt,
+    ...) PRINTF_LIKE(3, 4);
+/* Adds a STEP_DO, in the imperative.  True: it is to be done now. */
+bool install_do(struct install *in, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Gives the last row a command to paste. */
+void install_next(struct install *in, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Prints the plan or the result, and sets the exit status. */
+enum code install_report(struct install *in, struct err *e) MUST_CHECK;
+
+/* ---- site.c ---- */
+
+void sites_list(struct install *in);
+void sites_free(struct install *in);
+/* Sets has_chart.  E_CONFLICT: the chart there is for another node. */
+enum code site_open(
+    struct install *in, struct site *s, struct err *e) MUST_CHECK;
+/* Sets *is.  An object that cannot be read is an error. */
+enum code site_has(const struct kubectl *k, const char *kind, const char *name,
+    bool *is, struct err *e) MUST_CHECK;
+/* Is the node's pod ready, with the StatefulSet's present configuration? */
+enum code site_is_settled(
+    const struct site *s, bool *is, struct err *e) MUST_CHECK;
+/* Reads s->mesh, once. */
+enum code site_read_mesh(struct site *s, struct err *e) MUST_CHECK;
+/* Does an istiod or a proxy there get certificates from another CA? */
+bool site_has_old_ca(const struct site *s);
+/* Runs another command as the same operator.  Its output goes to `out`. */
+enum code install_call(struct install *in, struct cli_args *args,
+    struct buf *out, struct err *e) MUST_CHECK;
+
+/* ---- The steps, in their order ---- */
+
+typedef enum code install_step(struct install *in, struct err *e);
+install_step step_files;    /* render.c */
+install_step step_root;     /* found.c */
+install_step step_clusters; /* clusters.c */
+install_step step_found;    /* found.c */
+install_step step_admit;    /* admit.c */
+install_step step_votes;    /* nodes.c */
+install_step step_istio;    /* istio.c */
+install_step step_enforce, step_doctor;
+install_step step_standby; /* standby.c */
+
+/* ---- Between the steps ---- */
+
+#define INSTALL_PATIENCE_S 60
+
+/* connect.c: sets in->s, or in->unreached. */
+enum code install_connect(struct install *in, struct err *e) MUST_CHECK;
+/* connect.c: writes the root's hash into the file, or asks for that. */
+enum code install_pin(struct install *in, struct err *e) MUST_CHECK;
+/* founding.c: gives the session the root key, if this run has opened it. */
+void founding_lend_key(struct install *in);
+void founding_free(struct founding *g); /* NULL is fine */
+/* render.c: the path of rendered/DIRECTORY/NAME. */
+enum code install_rendered(const struct install *in, const char *directory,
+    const char *name, char out[PATH_MAX], struct err *e) MUST_CHECK;
+/* render.c: the i-th file of a cluster's enforce/ that the file asks for, and
+ * what it costs.  NULL past the last. */
+struct enforcement_file {
+	const char *name, *cost;
+	struct span text;
+};
+bool install_enforces(
+    const struct domain_file *f, size_t i, struct enforcement_file *out);
+/* backup.c: sets the key of the backup job's auditor, which it creates. */
+enum code install_backup_key(struct install *in, struct err *e) MUST_CHECK;
+
+#endif

@@ -1,0 +1,120 @@
+/* nodes.c -- Waits until every node of the file votes and is ready. */
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "cli/install/install.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+
+enum progress { SERVING, STARTING, JOINING, SILENT };
+
+static const json_t *member_row(const json_t *status, uint64_t id)
+{
+	const json_t *rows = json_object_get(status, "members");
+
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		if (output_number(json_array_get(rows, i), "id") == id)
+			return json_array_get(rows, i);
+	return NULL;
+}
+
+/* A node that was removed has been reported as drift. */
+static enum code progress_of(struct install *in, struct site *s,
+    const json_t *status, enum progress *out, struct err *e)
+{
+	const struct ca_node *n;
+	const struct ca_view *v;
+	const json_t *row;
+	bool settled = false;
+	enum code rc = session_seen(in->s, &v, e);
+
+	*out = SERVING;
+	if (rc != E_OK || (n = domain_member(v, s->n->name)) == NULL ||
+	    n->removed)
+		return rc;
+	row = member_row(status, n->id);
+	if (strcmp(output_string(row, "state"), "voter") != 0)
+		*out = JOINING;
+	else if (!json_is_true(json_object_get(row, "reachable")))
+		*out = SILENT;
+	else if ((rc = site_is_settled(s, &settled, e)) == E_OK && !settled)
+		*out = STARTING;
+	return rc;
+}
+
+/* Sets *worst, and each site's progress. */
+static enum code look(struct install *in, enum progress each[DOMAIN_NODES_MAX],
+    enum progress *worst, struct err *e)
+{
+	json_t *status = NULL;
+	enum code rc = client_get_json(in->s->client, "/v1/status", &status, e);
+
+	*worst = SERVING;
+	for (size_t i = 0; rc == E_OK && i < in->sites_n; i++) {
+		rc = progress_of(in, &in->sites[i], status, &each[i], e);
+		*worst = each[i] > *worst ? each[i] : *worst;
+	}
+	json_decref(status);
+	return rc;
+}
+
+static void tell(struct install *in, const struct site *s, enum progress p)
+{
+	const struct config *c = &s->node.config;
+	const char *name = s->n->name;
+
+	if (p == SERVING) {
+		install_say(
+		    in, STEP_DONE, "the node in %s votes and is ready", name);
+		return;
+	}
+	if (p == STARTING)
+		install_say(in, STEP_ASK,
+		    "the node in %s votes, but its pod is not ready; a new "
+		    "issuer waits two minutes by default before it signs",
+		    name);
+	else if (p == JOINING)
+		install_say(in, STEP_BLOCKED,
+		    "the node in %s is admitted, but does not vote. Its pod "
+		    "must run, and the nodes must reach each other's load "
+		    "balancers in both directions, on the ports %u, %u and %u",
+		    name, c->port_mesh, c->port_mesh + 1U, c->port_https);
+	else
+		install_say(in, STEP_BLOCKED,
+		    "the other nodes do not reach the node in %s. If it has "
+		    "lost its volume, follow docs/runbooks/lost-volume.md",
+		    name);
+	install_next(in, "quorate status");
+	in->halted = true;
+}
+
+/* Only a node that this run has restarted is expected back. */
+static uint64_t patience_ms(struct install *in, enum progress worst)
+{
+	const struct ca_view *v;
+
+	if (in->dry || worst == SERVING || (worst == SILENT && !in->restarted))
+		return 0;
+	return INSTALL_PATIENCE_S * 1000ULL +
+	       (worst == STARTING && session_seen(in->s, &v, NULL) == E_OK
+		       ? v->policy.issuer_settle_ms
+		       : 0);
+}
+
+enum code step_votes(struct install *in, struct err *e)
+{
+	enum progress each[DOMAIN_NODES_MAX] = {SERVING}, worst;
+	uint64_t began_ms = clock_mono_ms();
+	enum code rc;
+
+	while ((rc = look(in, each, &worst, e)) == E_OK &&
+	       clock_mono_ms() - began_ms < patience_ms(in, worst)) {
+		terminal_waits(worst == STARTING ? "a node's issuer to settle"
+						 : "the nodes to vote");
+		(void)sleep(1);
+	}
+	for (size_t i = 0; rc == E_OK && i < in->sites_n; i++)
+		tell(in, &in->sites[i], each[i]);
+	return rc;
+}

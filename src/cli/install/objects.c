@@ -1,0 +1,272 @@
+/* objects.c -- The user's values go on top of ours. */
+#include "cli/install/objects.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/kube/mesh.h"
+#include "cli/kube/yaml_json.h"
+
+#define BACKUP_CLAIM "quorate-backups"
+
+/* Takes both, and returns the first. */
+static json_t *overlay(json_t *values, json_t *more)
+{
+	bool ok = json_object_update_recursive(values, more) == 0;
+
+	json_decref(more);
+	if (ok)
+		return values;
+	json_decref(values);
+	return NULL;
+}
+
+static json_t *map_of(const struct yaml_value *v)
+{
+	return v != NULL ? yaml_json_of(v) : json_object();
+}
+
+static bool keeps_backups(
+    const struct domain_file *f, const struct domain_node *n)
+{
+	return f->backup.node != NULL && strcmp(f->backup.node, n->name) == 0;
+}
+
+/* ---- Values ---- */
+
+static json_t *monitoring_values(const struct domain_file *f)
+{
+	return json_pack("{s:{s:b, s:o}, s:{s:b, s:o}, s:{s:b}}",
+	    "serviceMonitor", "enabled", true, "labels",
+	    map_of(f->monitoring_labels), "prometheusRule", "enabled", true,
+	    "labels", map_of(f->monitoring_labels), "dashboard", "enabled",
+	    true);
+}
+
+json_t *objects_node_values(
+    const struct domain_file *f, const struct domain_node *n)
+{
+	bool here = n->istiod == ISTIOD_HERE;
+	json_t *values = json_pack("{s:s, s:s, s:b, s:b, s:{s:b}}",
+	    "trustDomain", f->trust_domain, "cluster", n->name, "witness",
+	    n->witness, "istiod", here, "denyRules", "enabled",
+	    here && f->mesh.deny_rules);
+	const json_t *seal;
+
+	if (f->monitoring)
+		values = overlay(values, monitoring_values(f));
+	if (keeps_backups(f, n))
+		values = overlay(values,
+		    json_pack("{s:{s:b, s:s, s:s}}", "backup", "enabled", true,
+			"secretName", OBJECTS_BACKUP_SECRET, "claimName",
+			f->backup.claim != NULL ? f->backup.claim
+						: BACKUP_CLAIM));
+	values = overlay(values, map_of(f->install.values));
+	values = overlay(values, map_of(n->values));
+	seal = json_object_get(values, "sealKey");
+	if (json_object_get(seal, "secretName") != NULL ||
+	    json_object_get(seal, "volume") != NULL)
+		return values;
+	return overlay(values, json_pack("{s:{s:s}}", "sealKey", "secretName",
+				   OBJECTS_SEAL_SECRET));
+}
+
+static bool has_remotes(const struct domain_file *f)
+{
+	DOMAIN_EACH_NODE(f, n)
+		if (n->in_chart && !n->witness && n->istiod != ISTIOD_HERE)
+			return true;
+	return false;
+}
+
+/* Istio mounts istiod-tls as optional, and an istiod that starts before it is
+ * filled serves no sidecar.  With a mandatory mount the kubelet waits. */
+static json_t *wait_for_certificate(void)
+{
+	return json_pack("{s:[{s:s, s:{s:s, s:[{s:s, s:s}]}}], "
+			 "s:[{s:s, s:s, s:b}]}",
+	    "volumes", "name", "quorate-ready", "secret", "secretName",
+	    "istiod-tls", "items", "key", "ca.crt", "path", "ca.crt",
+	    "volumeMounts", "name", "quorate-ready", "mountPath",
+	    "/var/run/quorate-ready", "readOnly", true);
+}
+
+/* istiod reads a remote's trust domain from that cluster's ConfigMap. */
+json_t *objects_istiod_values(
+    const struct domain_file *f, const struct domain_node *n)
+{
+	json_t *values = json_pack(
+	    "{s:{s:s}}", "meshConfig", "trustDomain", f->trust_domain);
+
+	if (n->istiod != ISTIOD_HERE)
+		return overlay(values, json_pack("{s:b}", "configMap", true));
+	if (has_remotes(f))
+		values = overlay(values,
+		    json_pack("{s:{s:b}}", "global", "externalIstiod", true));
+	values = overlay(values,
+	    json_pack("{s:{s:s, s:{s:s}}, s:{s:s}}", "global", "caAddress",
+		OBJECTS_CA_ADDRESS, "multiCluster", "clusterName", n->name,
+		"env", "ENABLE_CA_SERVER", "false"));
+	return overlay(values, wait_for_certificate());
+}
+
+/* ---- Objects ---- */
+
+/* No GitOps controller may prune it: the node's volume would go with it. */
+static json_t *kept(const char *kind, const char *ns, const char *name)
+{
+	return json_pack("{s:s, s:s, s:{s:s, s:s*, s:{s:s, s:s}}}",
+	    "apiVersion", "v1", "kind", kind, "metadata", "name", name,
+	    "namespace", ns, "annotations", "kustomize.toolkit.fluxcd.io/prune",
+	    "disabled", "argocd.argoproj.io/sync-options",
+	    "Prune=false,Delete=false");
+}
+
+static json_t *backup_claim(const struct domain_file *f)
+{
+	return overlay(
+	    kept("PersistentVolumeClaim", DOMAIN_NAMESPACE, BACKUP_CLAIM),
+	    json_pack("{s:{s:[s], s:{s:{s:s}}}}", "spec", "accessModes",
+		"ReadWriteOnce", "resources", "requests", "storage",
+		f->backup.size));
+}
+
+/* The Secret declares no data, so that a sync has nothing to reset. */
+json_t *objects_base(const struct domain_file *f, const struct domain_node *n)
+{
+	json_t *all = json_array();
+	int failed = json_array_append_new(
+	    all, kept("Namespace", NULL, DOMAIN_NAMESPACE));
+
+	if (n->istiod == ISTIOD_HERE) {
+		failed |= json_array_append_new(
+		    all, kept("Namespace", NULL, ISTIO_NS));
+		failed |= json_array_append_new(
+		    all, overlay(kept("Secret", ISTIO_NS, "istiod-tls"),
+			     json_pack("{s:s}", "type", "Opaque")));
+	}
+	if (keeps_backups(f, n) && f->backup.size != NULL)
+		failed |= json_array_append_new(all, backup_claim(f));
+	if (failed == 0)
+		return all;
+	json_decref(all);
+	return NULL;
+}
+
+/* The pod is not ready before `quorate apply` has given it an identity, so Flux
+ * must not wait for it. */
+json_t *objects_helm_release(
+    const struct domain_file *f, const struct domain_node *n)
+{
+	const char *source = f->install.flux_source;
+
+	return json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, "
+			 "s:{s:{s:o, s:{s:s, s:s, s:s}}}, "
+			 "s:{s:b, s:{s:i}}, s:{s:b}, s:o}}",
+	    "apiVersion", "helm.toolkit.fluxcd.io/v2", "kind", "HelmRelease",
+	    "metadata", "name", DOMAIN_RELEASE, "namespace", DOMAIN_NAMESPACE,
+	    "spec", "interval", "10m", "releaseName", DOMAIN_RELEASE, "chart",
+	    "spec", "chart",
+	    json_sprintf("%s/rendered/chart", f->install.flux_path),
+	    "sourceRef", "kind", "GitRepository", "name",
+	    source != NULL ? source : "flux-system", "namespace", "flux-system",
+	    "install", "disableWait", true, "remediation", "retries", -1,
+	    "upgrade", "disableWait", true, "values",
+	    objects_node_values(f, n));
+}
+
+/* ---- Comparing and writing ---- */
+
+/* Helm drops a key whose value is null, and reads every number as a real. */
+/* NOLINTNEXTLINE(misc-no-recursion): YAML_TREE_DEPTH_MAX bounds it */
+bool objects_contain(const json_t *whole, json_t *part)
+{
+	const char *key;
+	json_t *value;
+
+	if (json_is_null(part))
+		return whole == NULL || json_is_null(whole);
+	if (json_is_number(part))
+		return json_is_number(whole) &&
+		       json_number_value(whole) == json_number_value(part);
+	if (!json_is_object(part))
+		return json_equal(whole, part);
+	json_object_foreach(part, key, value)
+	{
+		if (!objects_contain(json_object_get(whole, key), value))
+			return false;
+	}
+	return true;
+}
+
+/* JSON is YAML. */
+static void add_json(struct buf *out, const json_t *v)
+{
+	char *text = json_dumps(
+	    v, JSON_ENCODE_ANY | JSON_SORT_KEYS | JSON_REAL_PRECISION(15));
+
+	out->failed |= text == NULL;
+	if (text != NULL)
+		buf_add_str(out, text);
+	free(text);
+}
+
+static void add_key(struct buf *out, const char *key)
+{
+	static const char letters[] =
+	    "abcdefghijklmnopqrstuvwxyz"
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-";
+	json_t *plain = strspn(key, letters) == strlen(key) && key[0] >= 'A'
+			    ? yaml_json(span_str(key))
+			    : NULL;
+	json_t *quoted = json_string(key);
+
+	if (json_is_string(plain))
+		buf_add_str(out, key);
+	else
+		add_json(out, quoted);
+	json_decref(plain);
+	json_decref(quoted);
+}
+
+static int by_text(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): YAML_TREE_DEPTH_MAX bounds it */
+static void add_map(struct buf *out, json_t *map, int indent)
+{
+	const char **keys = calloc(json_object_size(map) + 1, sizeof(*keys));
+	const char *key;
+	json_t *value;
+	size_t n = 0;
+
+	out->failed |= keys == NULL || map == NULL;
+	if (keys == NULL)
+		return;
+	json_object_foreach(map, key, value)
+	{
+		keys[n++] = key;
+	}
+	qsort((void *)keys, n, sizeof(*keys), by_text);
+	for (size_t i = 0; i < n; i++) {
+		value = json_object_get(map, keys[i]);
+		buf_printf(out, "%*s", indent, "");
+		add_key(out, keys[i]);
+		if (json_object_size(value) > 0) {
+			buf_add_str(out, ":\n");
+			add_map(out, value, indent + 2);
+		} else {
+			buf_add_str(out, ": ");
+			add_json(out, value);
+			buf_add_str(out, "\n");
+		}
+	}
+	free((void *)keys);
+}
+
+void objects_yaml(struct buf *out, json_t *map)
+{
+	add_map(out, map, 0);
+}

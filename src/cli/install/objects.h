@@ -1,0 +1,31 @@
+/* objects.h -- The Helm values and Kubernetes objects that follow from
+ * quorate.yaml.  They depend on nothing else, and hold no secret.
+ *
+ * Each function returns a new value; NULL: out of memory. */
+#ifndef QUORATE_CLI_INSTALL_OBJECTS_H
+#define QUORATE_CLI_INSTALL_OBJECTS_H
+
+#include "cli/domain/file.h"
+
+#define OBJECTS_SEAL_SECRET "quorate-seal"
+#define OBJECTS_BACKUP_SECRET "quorate-backup"
+#define OBJECTS_CA_ADDRESS DOMAIN_RELEASE "." DOMAIN_NAMESPACE ".svc:8443"
+
+/* For quorate's chart. */
+json_t *objects_node_values(
+    const struct domain_file *f, const struct domain_node *n);
+/* For Istio's chart istiod. */
+json_t *objects_istiod_values(
+    const struct domain_file *f, const struct domain_node *n);
+/* A list of what the chart needs but does not create. */
+json_t *objects_base(const struct domain_file *f, const struct domain_node *n);
+/* Flux's HelmRelease for the chart. */
+json_t *objects_helm_release(
+    const struct domain_file *f, const struct domain_node *n);
+
+/* Does `whole` have every value of `part`?  Lists must be equal. */
+bool objects_contain(const json_t *whole, json_t *part);
+/* Appends a mapping as YAML with sorted keys. */
+void objects_yaml(struct buf *out, json_t *map);
+
+#endif

@@ -1,0 +1,226 @@
+/* plan.c -- Collects what the steps report, and prints it. */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/install/install.h"
+#include "cli/term/output.h"
+#include "cli/term/shell_word.h"
+#include "cli/term/terminal.h"
+
+#define DENY_RULES_COST                                                        \
+	"each change of a deny rule makes every Envoy drain its inbound "      \
+	"connections, databases' too"
+
+static const char *const states[] = {[STEP_DONE] = "done",
+    [STEP_DO] = "do",
+    [STEP_ASK] = "ask",
+    [STEP_BLOCKED] = "blocked",
+    [STEP_LATER] = "later"};
+
+/* A cluster's or a node's words may be any bytes. */
+static json_t *text_of(const char *fmt, va_list ap) PRINTF_LIKE(1, 0);
+static json_t *text_of(const char *fmt, va_list ap)
+{
+	char *raw = NULL, *clean = NULL;
+	json_t *text = NULL;
+	size_t len = 0;
+	FILE *f;
+
+	if (vasprintf(&raw, fmt, ap) < 0)
+		return NULL;
+	if ((f = open_memstream(&clean, &len)) != NULL) {
+		output_text(f, raw);
+		if (fclose(f) == 0)
+			text = json_string(clean);
+	}
+	free(raw);
+	free(clean);
+	return text;
+}
+
+static void add_row(struct install *in, enum step_state state, json_t *text)
+{
+	in->failed |= json_array_append_new(in->plan,
+			  json_pack("{s:s, s:s, s:o}", "step", in->step,
+			      "state", states[state], "text", text)) != 0;
+}
+
+static json_t *last_row(const struct install *in)
+{
+	return json_array_get(in->plan, json_array_size(in->plan) - 1);
+}
+
+void install_say(
+    struct install *in, enum step_state state, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	add_row(in, state, text_of(fmt, ap));
+	va_end(ap);
+}
+
+bool install_do(struct install *in, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	add_row(in, in->dry ? STEP_DO : STEP_DONE, text_of(fmt, ap));
+	va_end(ap);
+	if (in->dry)
+		return false;
+	in->failed |=
+	    json_object_set_new(last_row(in), "changed", json_true()) != 0;
+	terminal_waited();
+	(void)fprintf(
+	    in->a->err, "==> %s\n", output_string(last_row(in), "text"));
+	(void)fflush(in->a->err);
+	return true;
+}
+
+void install_next(struct install *in, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	in->failed |=
+	    json_object_set_new(last_row(in), "next", text_of(fmt, ap)) != 0;
+	va_end(ap);
+}
+
+/* ---- Printing ---- */
+
+static bool is_in(const json_t *row, enum step_state state)
+{
+	return strcmp(output_string(row, "state"), states[state]) == 0;
+}
+
+static bool has(const struct install *in, enum step_state state)
+{
+	return output_find(in->plan, "state", states[state]) != NULL;
+}
+
+static bool has_changed(const struct install *in)
+{
+	for (size_t i = 0; i < json_array_size(in->plan); i++)
+		if (json_object_get(json_array_get(in->plan, i), "changed"))
+			return true;
+	return false;
+}
+
+static void print_row(FILE *f, const char *label, const json_t *row)
+{
+	const char *next = output_string(row, "next");
+	size_t indent = strlen(label);
+
+	(void)fputs(label, f);
+	if (terminal_is(f))
+		terminal_wrap(f, indent, indent, output_string(row, "text"));
+	else
+		(void)fprintf(f, "%s\n", output_string(row, "text"));
+	if (next[0] != '\0')
+		(void)fprintf(f, "%*s  %s\n", (int)indent, "", next);
+}
+
+static json_t *costs_of(const struct domain_file *f)
+{
+	struct enforcement_file one;
+	json_t *costs = json_array();
+
+	if (f->mesh.deny_rules)
+		(void)json_array_append_new(
+		    costs, json_string(DENY_RULES_COST));
+	for (size_t i = 0; install_enforces(f, i, &one); i++)
+		if (one.cost != NULL)
+			(void)json_array_append_new(
+			    costs, json_string(one.cost));
+	return costs;
+}
+
+static void print_plan(const struct install *in, const json_t *costs)
+{
+	FILE *f = in->a->out;
+	char label[16];
+
+	(void)fputc('\n', f);
+	for (size_t i = 0; i < json_array_size(in->plan); i++) {
+		const json_t *row = json_array_get(in->plan, i);
+
+		(void)snprintf(label, sizeof(label), "  %-8s",
+		    output_string(row, "state"));
+		print_row(f, label, row);
+	}
+	if (json_array_size(costs) > 0)
+		(void)fputs("\nThe section mesh has these costs:\n", f);
+	for (size_t i = 0; i < json_array_size(costs); i++) {
+		(void)fputs("  - ", f);
+		terminal_wrap(
+		    f, 4, 4, json_string_value(json_array_get(costs, i)));
+	}
+}
+
+static void print_rows(
+    const struct install *in, enum step_state state, const char *label)
+{
+	for (size_t i = 0; i < json_array_size(in->plan); i++)
+		if (is_in(json_array_get(in->plan, i), state))
+			print_row(
+			    in->a->out, label, json_array_get(in->plan, i));
+}
+
+static void print_result(const struct install *in)
+{
+	struct buf again = {0};
+
+	print_rows(in, STEP_BLOCKED, "Blocked: ");
+	print_rows(in, STEP_ASK, "Waiting: ");
+	shell_word(&again, in->f->path);
+	(void)fprintf(in->a->out,
+	    "Then run this again: quorate apply -f %.*s\n", SPAN_ARG(again));
+	buf_free(&again);
+}
+
+static void print_verdict(const struct install *in, bool complete)
+{
+	const char *name = in->f->trust_domain, *path = in->f->path;
+
+	if (complete)
+		(void)fprintf(in->a->out, "%s matches %s%s.\n", name, path,
+		    has_changed(in) ? " now" : ", so nothing was changed");
+	else if (has(in, STEP_BLOCKED))
+		(void)fprintf(in->a->out,
+		    "%s cannot be applied to %s until a problem is solved.\n",
+		    path, name);
+	else if (in->founded)
+		(void)fprintf(
+		    in->a->out, "%s does not match %s yet.\n", name, path);
+	else
+		(void)fprintf(in->a->out, "%s is not founded yet.\n", name);
+}
+
+enum code install_report(struct install *in, struct err *e)
+{
+	bool complete = !has(in, STEP_DO) && !has(in, STEP_ASK) &&
+			!has(in, STEP_BLOCKED) && !has(in, STEP_LATER);
+	json_t *costs = costs_of(in->f);
+	enum code rc = in->failed || costs == NULL ? err_nomem(e) : E_OK;
+
+	in->a->exit = complete                ? EXIT_DONE
+		      : has(in, STEP_BLOCKED) ? EXIT_FAILED
+					      : EXIT_WAITING;
+	terminal_waited();
+	if (rc == E_OK && in->a->form == FORM_JSON) {
+		rc = output_pack(in->a, e, "{s:s, s:b, s:O, s:O}",
+		    "trust_domain", in->f->trust_domain, "complete", complete,
+		    "steps", in->plan, "costs", costs);
+	} else if (rc == E_OK) {
+		print_verdict(in, complete);
+		if (in->dry)
+			print_plan(in, costs);
+		else if (!complete)
+			print_result(in);
+	}
+	json_decref(costs);
+	return rc;
+}

@@ -1,0 +1,243 @@
+/* render.c -- Writes the directory rendered/ beside quorate.yaml. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/fs.h"
+#include "cli/install/deploy.h"
+#include "cli/install/install.h"
+#include "cli/install/objects.h"
+
+#define CHART "helm/quorate/"
+#define WRITTEN "# Written by quorate apply. Change quorate.yaml instead.\n"
+
+struct rendering {
+	struct install *in;
+	size_t stale; /* files that are written, or would be */
+	enum code rc;
+	struct err *e;
+};
+
+enum code install_rendered(const struct install *in, const char *directory,
+    const char *name, char out[PATH_MAX], struct err *e)
+{
+	char relative[PATH_MAX];
+
+	(void)snprintf(
+	    relative, sizeof(relative), "rendered/%s/%s", directory, name);
+	return domain_path(in->f, relative, out, e);
+}
+
+static struct span deployed(const char *directory, const char *name)
+{
+	for (const struct deploy_file *d = deploy_files; d->path != NULL; d++) {
+		struct span path = span_str(d->path);
+
+		if (span_skip(&path, directory) && span_eq_str(path, name))
+			return d->text;
+	}
+	return SPAN_EMPTY;
+}
+
+bool install_enforces(
+    const struct domain_file *f, size_t i, struct enforcement_file *out)
+{
+	const struct {
+		bool wanted;
+		const char *name, *cost;
+	} rows[] = {{true, "gateway-api.yaml", NULL},
+	    {f->mesh.strict_mtls, "strict-mtls.yaml",
+		"strict mTLS cuts off every client that has no proxy"},
+	    {f->mesh.connection_limit, "client-limit.yaml",
+		"the connection limit cuts TCP streams, such as a database's, "
+		"after 60 seconds"},
+	    {f->mesh.connection_limit, "connection-limit.yaml", NULL}};
+
+	for (size_t k = 0; k < sizeof(rows) / sizeof(*rows); k++)
+		if (rows[k].wanted && i-- == 0) {
+			*out = (struct enforcement_file){rows[k].name,
+			    rows[k].cost, deployed("istio/", rows[k].name)};
+			return true;
+		}
+	return false;
+}
+
+/* ---- One file ---- */
+
+static enum code write_file(char *path, struct span text, struct err *e)
+{
+	char *slash = strrchr(path, '/');
+	bool script = span_skip(&(struct span){text.p, text.len}, "#!");
+	enum code rc;
+
+	*slash = '\0';
+	rc = fs_mkdirs(path, 0755, e);
+	*slash = '/';
+	return rc == E_OK ? fs_write(path, text, script ? 0755 : 0644, e) : rc;
+}
+
+/* An empty text: the file must not exist. */
+static void put(struct rendering *r, const char *directory, const char *name,
+    struct span text)
+{
+	char path[PATH_MAX];
+	struct buf had = {0};
+	bool same;
+
+	if (r->rc != E_OK || (r->rc = install_rendered(
+				  r->in, directory, name, path, r->e)) != E_OK)
+		return;
+	same = text.len == 0
+		   ? fs_is_absent(path)
+		   : fs_read(path, 4 * SESSION_FILE_MAX, &had, NULL) == E_OK &&
+			 span_eq(buf_span(&had), text);
+	buf_free(&had);
+	r->stale += !same;
+	if (same || r->in->dry)
+		return;
+	if (text.len > 0)
+		r->rc = write_file(path, text, r->e);
+	else if (unlink(path) != 0)
+		r->rc = fs_error(r->e, "cannot delete", path);
+}
+
+/* Takes a mapping, or a list of them. */
+static void put_yaml(struct rendering *r, const struct domain_node *n,
+    const char *name, json_t *value)
+{
+	struct buf text = {0};
+
+	buf_add_str(&text, WRITTEN);
+	if (!json_is_array(value))
+		objects_yaml(&text, value);
+	for (size_t i = 0; i < json_array_size(value); i++) {
+		buf_add_str(&text, i > 0 ? "---\n" : "");
+		objects_yaml(&text, json_array_get(value, i));
+	}
+	if (r->rc == E_OK)
+		r->rc = buf_check(&text, r->e);
+	put(r, n->name, name, buf_span(&text));
+	buf_free(&text);
+	json_decref(value);
+}
+
+/* ---- The chart ---- */
+
+/* Another version's chart would upgrade or downgrade every node at the next
+ * sync, so only its deletion brings this command's. */
+static void put_chart(struct rendering *r)
+{
+	const struct span ours = deployed(CHART, "Chart.yaml");
+	char path[PATH_MAX];
+	struct buf had = {0};
+	bool other;
+
+	r->rc = install_rendered(r->in, "chart", "Chart.yaml", path, r->e);
+	if (r->rc == E_OK && !fs_is_absent(path))
+		r->rc = fs_read(path, SESSION_FILE_MAX, &had, r->e);
+	other = had.len > 0 && !span_eq(buf_span(&had), ours);
+	buf_free(&had);
+	if (other) {
+		install_say(r->in, STEP_DONE,
+		    "rendered/chart is of another version than this command, "
+		    "and stays as it is");
+		return;
+	}
+	for (const struct deploy_file *d = deploy_files; d->path != NULL; d++)
+		if (strncmp(d->path, CHART, strlen(CHART)) == 0)
+			put(r, "chart", d->path + strlen(CHART), d->text);
+}
+
+/* ---- A cluster ---- */
+
+static void put_enforcement(struct rendering *r, const struct domain_node *n)
+{
+	static const struct domain_file all = {.mesh = {true, true, true}};
+	struct enforcement_file known, wanted;
+	char name[64];
+
+	for (size_t i = 0; install_enforces(&all, i, &known); i++) {
+		struct span text = SPAN_EMPTY;
+
+		for (size_t k = 0; n->istiod == ISTIOD_HERE &&
+				   install_enforces(r->in->f, k, &wanted);
+		     k++)
+			if (strcmp(wanted.name, known.name) == 0)
+				text = wanted.text;
+		(void)snprintf(name, sizeof(name), "enforce/%s", known.name);
+		put(r, n->name, name, text);
+	}
+}
+
+/* The script with the names of its two clusters, which are DNS labels. */
+static void add_script(
+    struct buf *out, const struct domain_file *f, const struct domain_node *n)
+{
+	struct span rest = deployed("istio/", "standby.sh"), line;
+
+	while (span_line(&rest, &line))
+		if (span_eq_str(line, "primary_name=primary"))
+			buf_printf(out, "primary_name=%s\n", f->nodes[0].name);
+		else if (span_eq_str(line, "remote_name=remote"))
+			buf_printf(out, "remote_name=%s\n", n->name);
+		else
+			buf_printf(out, "%.*s\n", SPAN_ARG(line));
+}
+
+static void put_standby(struct rendering *r, const struct domain_node *n)
+{
+	static const char *const needs[] = {
+	    "standby.jq", "istiod-tls.yaml", "gateway-api.yaml"};
+	bool wanted = n->istiod == ISTIOD_STANDBY;
+	struct buf script = {0};
+	char name[64];
+
+	if (wanted)
+		add_script(&script, r->in->f, n);
+	if (r->rc == E_OK)
+		r->rc = buf_check(&script, r->e);
+	put(r, n->name, "standby/standby.sh", buf_span(&script));
+	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++) {
+		(void)snprintf(name, sizeof(name), "standby/%s", needs[i]);
+		put(r, n->name, name,
+		    wanted ? deployed("istio/", needs[i]) : SPAN_EMPTY);
+	}
+	buf_free(&script);
+}
+
+static void put_cluster(struct rendering *r, const struct domain_node *n)
+{
+	const struct domain_file *f = r->in->f;
+
+	put_yaml(r, n, "values/quorate.yaml", objects_node_values(f, n));
+	put_yaml(r, n, "base/base.yaml", objects_base(f, n));
+	if (f->install.flux_path != NULL)
+		put_yaml(
+		    r, n, "base/helmrelease.yaml", objects_helm_release(f, n));
+	else
+		put(r, n->name, "base/helmrelease.yaml", SPAN_EMPTY);
+	if (n->witness)
+		return;
+	put_yaml(r, n, "values/istiod.yaml", objects_istiod_values(f, n));
+	put(r, n->name, "values/gateway.yaml",
+	    deployed("istio/", "gateway.yaml"));
+	put_enforcement(r, n);
+	put_standby(r, n);
+}
+
+enum code step_files(struct install *in, struct err *e)
+{
+	struct rendering r = {.in = in, .e = e};
+
+	put_chart(&r);
+	INSTALL_EACH_SITE(in, s)
+		put_cluster(&r, s->n);
+	if (r.rc == E_OK && r.stale > 0)
+		(void)install_do(in, "write %zu file%s below rendered/",
+		    r.stale, r.stale == 1 ? "" : "s");
+	else
+		install_say(
+		    in, STEP_DONE, "the files below rendered/ are current");
+	return r.rc;
+}

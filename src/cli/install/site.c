@@ -1,0 +1,152 @@
+/* site.c -- What several steps read of a cluster. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/change/change.h"
+#include "cli/install/install.h"
+#include "cli/install/objects.h"
+#include "cli/term/output.h"
+
+void sites_list(struct install *in)
+{
+	DOMAIN_EACH_NODE(in->f, n)
+		if (n->in_chart)
+			in->sites[in->sites_n++] = (struct site){
+			    .n = n, .kubectl = {n->context, DOMAIN_NAMESPACE}};
+}
+
+void sites_free(struct install *in)
+{
+	INSTALL_EACH_SITE(in, s) {
+		kube_node_close(&s->node);
+		if (s->has_mesh)
+			mesh_free(&s->mesh);
+	}
+}
+
+/* kubectl_get() would also take a missing kubectl for a missing object. */
+enum code site_has(const struct kubectl *k, const char *kind, const char *name,
+    bool *is, struct err *e)
+{
+	const char *const words[] = {kind, name, "--output=name", NULL};
+	struct buf text = {0};
+	enum code rc = kubectl_read(k, words, &text, e);
+
+	*is = text.len > 0;
+	buf_free(&text);
+	return rc == E_OK
+		   ? rc
+		   : err_wrap(e, E_UNAVAILABLE, "context %s", k->context);
+}
+
+enum code site_open(struct install *in, struct site *s, struct err *e)
+{
+	const struct config *c = &s->node.config;
+	enum code rc;
+
+	kube_node_close(&s->node);
+	s->node = (struct kube_node){0};
+	rc = site_has(
+	    &s->kubectl, "configmap", DOMAIN_RELEASE, &s->has_chart, e);
+	if (rc != E_OK || !s->has_chart ||
+	    (rc = kube_node_open_in(&s->node, in->a, s->n->context, e)) != E_OK)
+		return rc;
+	if (strcmp(c->trust_domain, in->f->trust_domain) == 0 &&
+	    strcmp(c->cluster, s->n->name) == 0)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "context %s has the node %s of %s, not the node %s of %s; name "
+	    "the right context with --context %s=CONTEXT",
+	    s->n->context, c->cluster, c->trust_domain, s->n->name,
+	    in->f->trust_domain, s->n->name);
+}
+
+static enum code read_checksum(const struct site *s, const char *kind,
+    const char *name, const char *path, struct buf *out, struct err *e)
+{
+	const char *const words[] = {kind, name, path, NULL};
+
+	return kubectl_read(&s->kubectl, words, out, e);
+}
+
+#define CHECKSUM ".metadata.annotations.checksum/config}"
+
+enum code site_is_settled(const struct site *s, bool *is, struct err *e)
+{
+	struct buf wanted = {0}, has = {0};
+	enum code rc = E_OK;
+
+	*is = false;
+	if (s->has_chart &&
+	    (rc = read_checksum(s, "statefulset", DOMAIN_RELEASE,
+		 "--output=jsonpath={.spec.template" CHECKSUM, &wanted, e)) ==
+		E_OK &&
+	    (rc = read_checksum(s, "pod", DOMAIN_RELEASE "-0",
+		 "--output=jsonpath={" CHECKSUM, &has, e)) == E_OK &&
+	    span_eq(buf_span(&wanted), buf_span(&has)))
+		rc = kube_node_ready(&s->node, is, e);
+	buf_free(&wanted);
+	buf_free(&has);
+	return rc;
+}
+
+enum code site_read_mesh(struct site *s, struct err *e)
+{
+	enum code rc;
+
+	if (s->has_mesh)
+		return E_OK;
+	s->has_mesh = true;
+	rc = mesh_read(&s->mesh, s->n->context, ISTIO_NS, e);
+	if (rc == E_OK && !s->mesh.has_pods)
+		rc = err_set(e, E_UNAVAILABLE, "%s",
+		    json_array_size(s->mesh.unseen) > 0
+			? json_string_value(json_array_get(s->mesh.unseen, 0))
+			: "cannot read the pods");
+	return rc == E_OK ? rc
+			  : err_wrap(e, rc, "looking for a mesh in context %s",
+				s->n->context);
+}
+
+static bool any_asks_elsewhere(const json_t *rows)
+{
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+
+		if (json_is_true(json_object_get(row, "ca")) ||
+		    (strcmp(output_string(row, "ca_address"),
+			 OBJECTS_CA_ADDRESS) != 0 &&
+			output_string(row, "pod_signer")[0] == '\0'))
+			return true;
+	}
+	return false;
+}
+
+bool site_has_old_ca(const struct site *s)
+{
+	return s->has_mesh && (any_asks_elsewhere(s->mesh.istiods) ||
+				  any_asks_elsewhere(s->mesh.workloads));
+}
+
+enum code install_call(
+    struct install *in, struct cli_args *args, struct buf *out, struct err *e)
+{
+	char *text = NULL;
+	size_t len = 0;
+	enum code rc = cli_add(args, "--identity", in->dir, e);
+
+	if (rc != E_OK || (rc = cli_add(args, "--server",
+			       cli_value(in->a, "--server"), e)) != E_OK)
+		return rc;
+	if ((args->out = open_memstream(&text, &len)) == NULL)
+		return err_nomem(e);
+	args->err = in->a->err;
+	if ((rc = change_open(args, in->a->change->steps, e)) == E_OK)
+		rc = args->command->run(args, e);
+	session_close(args->session);
+	change_close(args);
+	if ((fclose(args->out) != 0 || !buf_add(out, text, len)) && rc == E_OK)
+		rc = err_nomem(e);
+	free(text);
+	return rc;
+}
