@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -35,4 +36,23 @@ unsigned free_port(unsigned from, unsigned count)
 			return p + 1 - count;
 	}
 	return 0;
+}
+
+bool free_port_has_address(struct span octets)
+{
+	struct sockaddr_in v4 = {.sin_family = AF_INET};
+	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+	bool is_v4 = octets.len == sizeof(v4.sin_addr), has;
+	int fd;
+
+	if (!is_v4 && octets.len != sizeof(v6.sin6_addr))
+		return false;
+	memcpy(is_v4 ? (void *)&v4.sin_addr : (void *)&v6.sin6_addr, octets.p,
+	    octets.len);
+	if ((fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM, 0)) < 0)
+		return false;
+	has = (is_v4 ? bind(fd, (const struct sockaddr *)&v4, sizeof(v4))
+		     : bind(fd, (const struct sockaddr *)&v6, sizeof(v6))) == 0;
+	(void)close(fd);
+	return has;
 }

@@ -22,6 +22,14 @@ bool ca_issuer_can_pass(const struct ca_issuer *is, uint64_t now_s)
 	return is->state != CA_ISSUER_REVOKED && is->not_after_s >= now_s;
 }
 
+bool ca_issuer_needs_void_crl(
+    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s)
+{
+	return ca_issuer_can_pass(is, now_s) ||
+	       (is->not_after_s >= now_s && ca_upstream_anchors(&v->upstream) &&
+		   v->roots.len > SHA256_LEN);
+}
+
 bool ca_node_can_pass(const struct ca_view *v, uint64_t node, uint64_t now_s)
 {
 	for (size_t i = 0; i < v->issuers_n; i++)
@@ -79,8 +87,12 @@ static bool has_ended(const struct ca *ca, const struct ca_view *v, uint64_t id)
 {
 	const struct ca_node *n = ca_view_node(v, id);
 
-	return n == NULL || (n->removed && !ca_node_can_pass(
-					       v, id, ca->meta.time_ms / 1000));
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == id &&
+		    ca_issuer_needs_void_crl(
+			v, &v->issuers[i], ca->meta.time_ms / 1000))
+			return false;
+	return n == NULL || n->removed;
 }
 
 enum code suspend_apply(struct ca *ca, const struct ca_view *v,

@@ -12,6 +12,10 @@ const struct ca_suspend *ca_suspension_in(
 
 /* Could proxies accept that issuer's certificates, now or later? */
 bool ca_issuer_can_pass(const struct ca_issuer *is, uint64_t now_s);
+/* The same, or it is revoked but a former root has certified it under a
+ * corporate anchor.  That root has no CRL any more, which ztunnel allows. */
+bool ca_issuer_needs_void_crl(
+    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s);
 /* Has the node such an issuer?  Its suspension ends with the last of them. */
 bool ca_node_can_pass(const struct ca_view *v, uint64_t node, uint64_t now_s);
 

@@ -38,7 +38,10 @@ static json_t *row_of(const struct inquiry *in, const struct deny_verdict *deny)
 	struct crl_verdict crl;
 
 	verdict_of_cluster(&in->facts, deny->cluster, &crl);
-	return json_pack("{s:s, s:b, s:o, s:o}", "cluster", deny->cluster,
+	return json_pack("{s:s, s:o*, s:b, s:o, s:o}", "cluster", deny->cluster,
+	    "crl_pending",
+	    by_crl && crl.state == CRL_PARTIAL && crl.pending ? json_true()
+							      : NULL,
 	    "refuses", verdict_refuses(&in->facts, &crl, deny), "crl",
 	    by_crl ? state_json(verdict_crl_word(crl.state), crl.why)
 		   : json_null(),

@@ -107,6 +107,11 @@ static bool lags(const json_t *row)
 		       is_in(row, "deny_rule", "off")));
 }
 
+static bool awaits_crl(const json_t *row)
+{
+	return json_is_true(json_object_get(row, "crl_pending"));
+}
+
 static bool is_partial(const json_t *row)
 {
 	return is_in(row, "crl", "partial");
@@ -223,7 +228,7 @@ static void print_enforcement(
 	const struct ca_cluster *other = unjudged(s);
 
 	if (n > 0 && count_rows(s, is_partial) == n && other == NULL &&
-	    r->index != 0 && r->n == 1 &&
+	    count_rows(s, awaits_crl) == 0 && r->index != 0 && r->n == 1 &&
 	    r->commands->u.revoke.by == CA_REVOKE_SERIAL) {
 		(void)fputs(", and every cluster refuses it. A renewal of it "
 			    "that was issued offline may still be accepted",

@@ -51,6 +51,7 @@ static void note(struct crl_verdict *v, enum crl_state s, const char *fmt, ...)
 {
 	va_list ap;
 
+	v->pending |= s == CRL_PENDING;
 	if (s <= v->state)
 		return;
 	v->state = s;

@@ -55,6 +55,7 @@ struct crl_verdict {
 	 * wherever it may. */
 	bool settled;
 	bool awaits_statement; /* one is partial, and will soon be complete */
+	bool pending;          /* one is CRL_PENDING, whatever the worst is */
 	bool awaits_crl;       /* one is being signed */
 	char why[400];         /* empty if it is published */
 };

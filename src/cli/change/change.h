@@ -55,7 +55,9 @@ struct change {
 	struct change_reach reach;
 	/* session_submit also saves what it sends in this file; or NULL. */
 	const char *copy_to;
-	bool only_requests;  /* go there, and not what is sent at once */
+	/* For `apply` with a quorate.yaml: only an approval request goes there,
+	 * and the command lists its changes itself. */
+	bool only_requests;
 	struct draft *draft; /* waits for an approval request; or NULL */
 	struct buf optional; /* Signed bytes: see order_optional.h */
 	/* The last session_submit failed, but others may have it done: what its

@@ -299,6 +299,8 @@ void restoring_tell_gap(FILE *f, struct session *s, const struct ca_restore *r)
 	if (until[0] != '\0')
 		(void)fprintf(f,
 		    "If node %llu issued offline after %s, the log lacks those "
-		    "certificates. They expire by %s.\n",
+		    "certificates. They expire by %s.\nRepeat any revocation "
+		    "or "
+		    "suspension that only that node has received.\n",
 		    (unsigned long long)r->lost, from, until);
 }

@@ -1,5 +1,7 @@
 #include "cli/change/survivor_note.h"
 
+#include <stdlib.h>
+
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
 #include "json/json.h"
@@ -7,21 +9,34 @@
 #define NOTE "survivor.json"
 #define CLOCKS_DIFFER_MS (3600 * 1000ULL)
 
-static enum code read_note(
-    const struct session *s, struct survivor_note *out, struct err *e)
+/* *all is an empty list if there is no file, and NULL after an error. */
+static enum code read_notes(
+    const struct session *s, json_t **all, struct err *e)
 {
 	struct buf text = {0};
-	json_t *o = NULL;
 	enum code rc = datadir_get(s->dir, NOTE, &text, e);
 
-	if (rc == E_OK &&
-	    (rc = json_need_object(buf_span(&text), &o, e)) != E_OK)
-		(void)err_wrap(e, rc, "%s/" NOTE " is damaged", s->dir);
-	*out = (struct survivor_note){output_number(o, "settled_index"),
-	    output_number(o, "survivor"), output_number(o, "expires_ms")};
-	json_decref(o);
+	*all = rc == E_OK ? json_loadb((const char *)text.p, text.len, 0, NULL)
+	       : rc == E_NOTFOUND ? json_array()
+				  : NULL;
 	buf_free(&text);
-	return rc == E_NOTFOUND ? E_OK : rc;
+	if (json_is_array(*all))
+		return E_OK;
+	json_decref(*all);
+	*all = NULL;
+	if (rc == E_NOTFOUND)
+		return err_nomem(e);
+	return rc != E_OK
+		   ? rc
+		   : err_set(e, E_INVAL, "%s/" NOTE " is damaged", s->dir);
+}
+
+static struct survivor_note note_at(const json_t *all, size_t i)
+{
+	const json_t *o = json_array_get(all, i);
+
+	return (struct survivor_note){output_number(o, "settled_index"),
+	    output_number(o, "survivor"), output_number(o, "expires_ms")};
 }
 
 /* If the two voters have committed anything together since the earlier order
@@ -30,35 +45,52 @@ enum code survivor_note_other(const struct session *s,
     const struct survivor_note *next, uint64_t log_time_ms, uint64_t *other,
     struct err *e)
 {
-	struct survivor_note had;
-	enum code rc = read_note(s, &had, e);
+	json_t *all;
+	enum code rc = read_notes(s, &all, e);
 
-	*other = had.settled_index == next->settled_index &&
-			 had.survivor != next->survivor &&
-			 log_time_ms <= had.expires_ms + CLOCKS_DIFFER_MS
-		     ? had.survivor
-		     : 0;
+	*other = 0;
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const struct survivor_note had = note_at(all, i);
+
+		if (had.settled_index == next->settled_index &&
+		    had.survivor != next->survivor &&
+		    log_time_ms <= had.expires_ms + CLOCKS_DIFFER_MS)
+			*other = had.survivor;
+	}
+	json_decref(all);
 	return rc;
 }
 
+/* A forced signature for one survivor leaves the note of the other. */
 enum code survivor_note_keep(
     const struct session *s, const struct survivor_note *next, struct err *e)
 {
-	struct survivor_note had;
-	struct buf text = {0};
-	enum code rc;
+	uint64_t expires_ms = next->expires_ms;
+	char *text = NULL;
+	json_t *all;
+	enum code rc = read_notes(s, &all, e);
 
-	if (read_note(s, &had, NULL) != E_OK ||
-	    had.expires_ms < next->expires_ms)
-		had.expires_ms = next->expires_ms;
-	buf_printf(&text,
-	    "{\"settled_index\": %llu, \"survivor\": %llu, \"expires_ms\": "
-	    "%llu}\n",
-	    (unsigned long long)next->settled_index,
-	    (unsigned long long)next->survivor,
-	    (unsigned long long)had.expires_ms);
-	if ((rc = buf_check(&text, e)) == E_OK)
-		rc = datadir_put(s->dir, NOTE, buf_span(&text), 0644, e);
-	buf_free(&text);
+	if (rc != E_OK)
+		return rc;
+	for (size_t i = json_array_size(all); i-- > 0;) {
+		const struct survivor_note had = note_at(all, i);
+
+		if (had.settled_index != next->settled_index ||
+		    had.survivor != next->survivor)
+			continue;
+		if (had.expires_ms > expires_ms)
+			expires_ms = had.expires_ms;
+		(void)json_array_remove(all, i);
+	}
+	if (json_array_append_new(
+		all, json_pack("{s:o, s:o, s:o}", "settled_index",
+			 json_u64(next->settled_index), "survivor",
+			 json_u64(next->survivor), "expires_ms",
+			 json_u64(expires_ms))) == 0)
+		text = json_dumps(all, JSON_INDENT(1));
+	rc = text != NULL ? datadir_put(s->dir, NOTE, span_str(text), 0644, e)
+			  : err_nomem(e);
+	free(text);
+	json_decref(all);
 	return rc;
 }

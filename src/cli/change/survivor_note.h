@@ -1,6 +1,6 @@
 /* survivor_note.h -- Two voters that each went on alone would fork the log, and
- * neither can stop the other.  So each operator directory keeps the survivor
- * that its operator has signed for since the last change of members (ADR 108).
+ * neither can stop the other.  So each operator directory keeps every survivor
+ * that its operator has signed for (ADR 108).
  */
 #ifndef QUORATE_CLI_CHANGE_SURVIVOR_NOTE_H
 #define QUORATE_CLI_CHANGE_SURVIVOR_NOTE_H

@@ -1,12 +1,15 @@
 #include "cli/cmd/heir_request.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/free_port.h"
 #include "base/fs.h"
 #include "base/network.h"
+#include "ca/model/address.h"
 #include "ca/model/heirs.h"
 #include "cli/cmd/invite.h"
 #include "cli/cmd/token.h"
@@ -131,34 +134,65 @@ static enum code ask_pod(struct heir_place *p, struct join_token *t,
 
 /* Before the options, which override them. */
 struct defaults {
-	char listen[64], advertise[300], mesh[32], https[32];
+	char texts[5][320];
+	struct buf names;
 	char seal_key[PATH_MAX + 16];
-	const char *set[CLI_SETS_MAX + 6];
+	const char *set[CLI_SETS_MAX + 8];
 	size_t n;
 };
 
-/* Without --listen, it takes the lost node's place at the same address. */
-static void add_addresses(struct defaults *d, const struct ca_node *lost)
+static void add_set(struct defaults *d, const char *fmt, ...) PRINTF_LIKE(2, 3);
+static void add_set(struct defaults *d, const char *fmt, ...)
 {
-	struct span host, first = lost->api_addresses[0];
-	uint8_t octets[16];
-	bool is_ip = address_octets(first, octets).len > 0;
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(d->texts[d->n], sizeof(d->texts[0]), fmt, ap);
+	va_end(ap);
+	d->set[d->n] = d->texts[d->n];
+	d->n++;
+}
+
+/* The address may be one of NAT, or the directory may go to another machine. */
+static void add_place(struct defaults *d, const struct ca_node *lost)
+{
+	struct span first = lost->api_addresses[0], host = first;
+	uint8_t room[16];
+	const struct span octets = address_octets(first, room);
+	uint32_t port;
+
+	if (free_port_has_address(octets)) {
+		add_set(d, "listen=%.*s", SPAN_ARG(first));
+	} else {
+		add_set(d, "listen=%s", octets.len == 16 ? "::" : "0.0.0.0");
+		add_set(d, "advertise=%.*s", SPAN_ARG(first));
+	}
+	if (address_split(lost->mesh_address, &host, &port) &&
+	    !address_same_host(host, first))
+		add_set(d, "mesh_address=%.*s", SPAN_ARG(lost->mesh_address));
+}
+
+/* It keeps the lost node's ports, and unless it moves, all its addresses. */
+static void add_addresses(
+    struct defaults *d, const struct ca_node *lost, bool moves)
+{
+	struct span host;
 	uint32_t port = 0;
 
-	(void)snprintf(d->advertise, sizeof(d->advertise), "advertise=%.*s",
-	    SPAN_ARG(first));
-	(void)snprintf(d->listen, sizeof(d->listen), "listen=%.*s",
-	    SPAN_ARG(is_ip ? first : span_str("0.0.0.0")));
-	(void)snprintf(
-	    d->https, sizeof(d->https), "ports.https=%u", lost->api_port);
-	d->set[d->n++] = d->listen;
-	d->set[d->n++] = d->https;
-	if (!is_ip)
-		d->set[d->n++] = d->advertise;
-	if (!address_split(lost->mesh_address, &host, &port))
+	add_set(d, "ports.https=%u", lost->api_port);
+	if (address_split(lost->mesh_address, &host, &port))
+		add_set(d, "ports.mesh=%u", port);
+	if (!moves)
+		add_place(d, lost);
+	if (moves || lost->api_addresses_n < 2)
 		return;
-	(void)snprintf(d->mesh, sizeof(d->mesh), "ports.mesh=%u", port);
-	d->set[d->n++] = d->mesh;
+	buf_add_str(&d->names, "api_addresses=");
+	for (size_t i = 0; i < lost->api_addresses_n; i++)
+		buf_printf(&d->names, "%.*s%s",
+		    SPAN_ARG(lost->api_addresses[i]),
+		    i + 1 < lost->api_addresses_n ? "," : "");
+	if (buf_add_u8(&d->names, 0))
+		d->set[d->n++] = (const char *)d->names.p;
 }
 
 static enum code configure(struct config *c, const struct cli_args *a,
@@ -167,21 +201,24 @@ static enum code configure(struct config *c, const struct cli_args *a,
 	const char *key = cli_value(a, "--seal-key");
 	struct defaults d = {0};
 	char real[PATH_MAX], listen[64];
+	enum code rc;
 
-	if (!cli_flag(a, "--listen"))
-		add_addresses(&d, lost);
-	if (!lost->has_issuer)
-		d.set[d.n++] = "role=witness";
 	/* A link may lead to a secret store's current version, and stays. */
 	if (key != NULL && key[0] != '/' && realpath(key, real) == NULL)
 		return err_set(e, E_IO, "%s: %s", key, strerror(errno));
+	add_addresses(&d, lost, cli_flag(a, "--listen"));
+	if (!lost->has_issuer)
+		d.set[d.n++] = "role=witness";
 	if (key != NULL) {
 		(void)snprintf(d.seal_key, sizeof(d.seal_key),
 		    "seal_key.file=%s", key[0] == '/' ? key : real);
 		d.set[d.n++] = d.seal_key;
 	}
 	d.n += cli_sets(a, d.set + d.n, listen);
-	return config_make(c, t->trust_domain, t->cluster, d.set, d.n, e);
+	if ((rc = buf_check(&d.names, e)) == E_OK)
+		rc = config_make(c, t->trust_domain, t->cluster, d.set, d.n, e);
+	buf_free(&d.names);
+	return rc;
 }
 
 static enum code make_here(struct heir_place *p, const struct config *c,

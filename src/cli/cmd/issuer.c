@@ -200,7 +200,7 @@ const struct cli_command cli_issuer[] = {
 		"quorate issuer rotate has signed its issuer",
 		CLI_PLAIN},
 	    KUBE_NODE_OPTIONS, {0}},
-	.page = "docs/tutorials/primary-remote.md",
+	.page = "docs/how-to/primary-remote-by-hand.md",
 	.examples = {{"Admit the node that the Helm chart installed in remote",
 			 "remote --kube-context remote"},
 	    {"Admit it without the root key, whose holder then runs quorate "
@@ -280,7 +280,9 @@ const struct cli_command cli_issuer[] = {
 	     "suspend them (default: say which certificates and pods that "
 	     "would cut off)",
 	     CLI_PLAIN},
-	    {"--force", NULL, "proceed although the node is running or, with --lift, although its CRL lacks revocations",
+	    {"--force", NULL,
+		"proceed although the node is running or, with --lift, "
+		"although its CRL lacks revocations",
 		CLI_PLAIN},
 	    {"--lift", NULL,
 		"end the suspension, which needs administrators and a quorum",

@@ -184,7 +184,8 @@ enum code published_bundle(
     const struct ca_view *v, struct buf *out, struct err *e)
 {
 	const struct ca_bundle *more = ca_view_bundle(v, v->trust_domain);
-	uint64_t sequence = 1 + v->upstream.sequence + (more == NULL ? 0 : more->sequence);
+	uint64_t sequence =
+	    1 + v->upstream.sequence + (more == NULL ? 0 : more->sequence);
 	struct span anchors[PKI_ANCHORS_MAX];
 	size_t n = pki_anchors(v, anchors);
 	json_t *o = NULL;
@@ -270,7 +271,7 @@ static bool is_voided(const struct ca *ca, const struct ca_view *v,
     const struct ca_issuer *is, uint64_t judge)
 {
 	return judge != 0 && is != NULL &&
-	       ca_issuer_can_pass(is, ca_time_ms(ca) / 1000) &&
+	       ca_issuer_needs_void_crl(v, is, ca_time_ms(ca) / 1000) &&
 	       ca_is_suspended_for(v, &v->suspended, is->node, judge);
 }
 
@@ -344,6 +345,5 @@ enum code published_every_crl(const struct ca *ca, const struct ca_view *v,
 		    ca_crl_goes_on(is, now_s))
 			rc = add_crl(ca, v, c, out, e);
 	}
-	return rc == E_OK ? add_crls(ca, v, own, CA_FOR_ANYONE, 0, out, e)
-			  : rc;
+	return rc == E_OK ? add_crls(ca, v, own, CA_FOR_ANYONE, 0, out, e) : rc;
 }

@@ -207,7 +207,11 @@ static void clock_jump(struct node *n)
 		n->next.status_ms = 0;
 	}
 	/* Entries that a start has yet to apply may remove the others. */
-	n->clock.doubted = n->clock.doubted && has_other_voters(n);
+	if ((n->clock.doubted || n->clock.refuted || n->clock.behind_ms != 0) &&
+	    !has_other_voters(n)) {
+		n->clock.doubted = n->clock.refuted = false;
+		n->clock.behind_ms = 0; /* nobody could correct it */
+	}
 	n->clock.lead_ms = lead;
 }
 

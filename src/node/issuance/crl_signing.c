@@ -2,6 +2,7 @@
  * issuer's next one fixed in the log, and the issuer's own node has it signed.
  * Every holder of a shared issuer signs, so that none has to be waited for. */
 #include "node/core/node.h"
+#include "ca/apply/restore.h"
 #include "node/core/peers.h"
 #include "node/core/self.h"
 #include "node/issuance/crl_signing.h"
@@ -15,6 +16,7 @@
 #include "base/log_event.h"
 #include "ca/apply/shared.h"
 
+#define YOUNG_REFRESH_S 60
 #define REFRESH_S 3600    /* though nothing was revoked */
 #define UNSIGNED_MS 10000 /* then it is frozen anew */
 #define PROPOSED_AGAIN_MS 2000
@@ -42,6 +44,21 @@ static uint64_t refresh_ms(const struct ca_policy *p)
 	uint64_t part_s = p->offline_window_s / 4;
 
 	return (part_s != 0 && part_s < REFRESH_S ? part_s : REFRESH_S) * 1000;
+}
+
+/* With key copies, a young issuer has few numbers for offline CRLs, and each
+ * new CRL at this interval doubles them. */
+static uint64_t next_refresh_ms(const struct ca_policy *p,
+    const struct ca_issuer *is, const struct ca_crl *c)
+{
+	uint64_t young_s = ca_crl_ceiling(is, c);
+
+	if (young_s < YOUNG_REFRESH_S)
+		young_s = YOUNG_REFRESH_S;
+	return c->frozen_ms + (p->key_copies && !ca_is_shared(is) &&
+					  young_s * 1000 < refresh_ms(p)
+				      ? young_s * 1000
+				      : refresh_ms(p));
 }
 
 /* A recovery removes nodes, which may have served CRLs that this log lacks.  A
@@ -75,7 +92,7 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (windows_complete_upto(n, c) < n->crls.revoked &&
 	    c->frozen_index < n->crls.revoked)
 		return now_ms >= ca_crl_next_ms(c);
-	return now_ms >= c->frozen_ms + refresh_ms(&n->view->policy);
+	return now_ms >= next_refresh_ms(&n->view->policy, is, c);
 }
 
 static enum code propose_freeze(struct node *n, const struct ca_issuer *is,

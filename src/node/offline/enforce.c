@@ -72,9 +72,15 @@ static enum code sign(struct node *n, const struct ca_issuer *is,
 	struct buf tbs = {0}, *der = &n->offline.enforcement.unsaved;
 	uint8_t sig[CA_ANY_SIG_MAX], sum[SHA256_LEN];
 	size_t sig_len = 0;
-	enum code rc = pki_crl_tbs(
-	    &tbs, is->cert, c.number, c.this_s, c.next_s, c.rows, c.n, e);
+	enum code rc;
 
+	if (n->view->policy.key_copies && !ca_is_shared(is) &&
+	    number > ca_crl_ceiling(is, logged))
+		return err_set(e, E_EXHAUSTED,
+		    "its issuer has used up the CRL numbers that it may use "
+		    "without a quorum");
+	rc = pki_crl_tbs(
+	    &tbs, is->cert, c.number, c.this_s, c.next_s, c.rows, c.n, e);
 	if (rc == E_OK)
 		rc = signer_sign_crl(n->signer, &c, sig, &sig_len, sum, e);
 	if (rc == E_OK)

@@ -24,6 +24,7 @@
 #include "node/offline/suspended.h"
 #include "signer/key_copy.h"
 
+#define MERGE_PATIENCE_MS 30000
 #define NAME_SIZE 48
 #define SENT_AT 16
 #define KEPT_AT (SENT_AT + SHA256_LEN)
@@ -204,6 +205,19 @@ static void tidy(struct node *n)
 		n->key_copies.tidied_index = v->trust_index;
 }
 
+/* A merge that is stuck must not keep the heir out for good. */
+static void follow_merge(struct node *n)
+{
+	struct key_copies *k = &n->key_copies;
+	uint64_t now_ms = clock_mono_ms();
+	bool unmerged = offline_revocations(n) > 0;
+
+	if (!unmerged || n->offline.since_ms != 0 || k->unmerged_ms == 0)
+		k->unmerged_ms = now_ms;
+	atomic_store(&k->may_hand_out,
+	    !unmerged || now_ms - k->unmerged_ms > MERGE_PATIENCE_MS);
+}
+
 void key_copies_run(struct node *n)
 {
 	const struct ca_node *self = node_self(n);
@@ -211,7 +225,7 @@ void key_copies_run(struct node *n)
 	if (self == NULL)
 		return;
 	tidy(n);
-	atomic_store(&n->key_copies.withheld, offline_revocations(n) > 0);
+	follow_merge(n);
 	if (is_on(n) && self->has_issuer && !n->key_copies.fetched)
 		(void)!fetch_own(
 		    n, NULL); /* a signer that is away is reported */
@@ -393,7 +407,7 @@ void key_copies_hand_out(void *ctx, const struct ca_view *v,
 	char name[NAME_SIZE];
 
 	if (heir->heir_of != 0 && !heir->removed &&
-	    !atomic_load(&n->key_copies.withheld) &&
+	    atomic_load(&n->key_copies.may_hand_out) &&
 	    read_file(n->dir, name_of(name, v, heir->id), &held, &file, &copy,
 		NULL) == E_OK &&
 	    held.holder != heir->id &&

@@ -36,10 +36,11 @@ struct key_copies {
 	bool fetched;
 	struct buf own; /* empty: the seal key is on the volume */
 	uint8_t sum[SHA256_LEN];
-	/* An heir's first CRL would omit the revocations in this node's
-	 * journal, which the lost node's last one may list.  Any thread reads
-	 * it. */
-	atomic_bool withheld;
+	/* False while an heir's first CRL would omit the revocations in this
+	 * node's journal, which the lost node's last one may list.  Any thread
+	 * reads it. */
+	atomic_bool may_hand_out;
+	uint64_t unmerged_ms;  /* since then a quorum could have merged them */
 	uint64_t tidied_index; /* the view's trust_index at that time */
 };
 

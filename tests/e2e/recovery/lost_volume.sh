@@ -136,6 +136,9 @@ recovery=(recover --alone --data remote --yes)
 expect 1 "its recovery needs --force" 'signed for node 1 to go on alone.*add --force' q "${recovery[@]}"
 must "with that it is requested" asks recovery.pem "${recovery[@]}" --force
 expect 0 "the second administrator is warned" 'WARNING: you have signed for node 1' as_bob sign recovery.pem --yes
+must "the remote's node runs again, without that recovery" eval 'node_start remote && wait_for 15 is_silent remote primary'
+expect 1 "its signature has not replaced that for the first survivor" 'you have signed for node 1 to go on alone' q "${restore[@]}"
+must "the remote's node stops again" node_stop remote
 must "the primary's volume turns up" eval 'rm -rf primary && mv primary.old primary && node_start primary && wait_for 15 is_silent primary remote'
 expect 1 "the recovery's signers no longer let it go on alone" 'you have signed for node 3' \
 	as_bob member restore remote --data spare --seal-key remote.seal
