@@ -11,4 +11,8 @@
  * Borrows from service, and may be any text. */
 const char *json_balancer_address(const json_t *service, struct span preferred);
 
+/* How many IP addresses of one family it has.  k3s lists every machine of the
+ * cluster. */
+size_t json_balancer_count(const json_t *service);
+
 #endif

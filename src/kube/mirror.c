@@ -14,6 +14,7 @@
 #define FAILURES_MAX 2 /* that lengthen the watch's pause: 2 s at most */
 
 struct mirror {
+	bool was_known;
 	struct mirror *next;
 	char collection[PLACE_MAX], name[254];
 	/* The api thread's: */
@@ -117,6 +118,8 @@ static void tick(struct mirror *m, struct api *api)
 	known = up && m->watch.complete && why[0] == '\0';
 	pthread_mutex_lock(&m->lock);
 	m->state.known = known;
+	m->was_known |= known;
+	m->state.unserved = up && m->watch.unserved && !m->was_known;
 	m->state.late = up && m->watch.dead ? WATCH_DEAD : NULL;
 	(void)snprintf(
 	    m->state.why, sizeof(m->state.why), "%s", known ? m->refused : why);

@@ -13,6 +13,7 @@ struct mirror;
 struct mirror_state {
 	uint64_t edition; /* grows whenever the object changes */
 	bool known;       /* the copy follows the API server */
+	bool unserved;    /* the API server has never had that kind */
 	const char *late; /* why it follows only slowly; or NULL */
 	char why[360];    /* why it does not, or why the last write failed */
 };

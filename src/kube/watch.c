@@ -219,6 +219,7 @@ static void on_part(void *arg, const struct api_answer *a)
 	const json_t *metadata = json_object_get(o, "metadata");
 	const json_t *items = json_object_get(o, "items");
 
+	w->unserved = a->status == 404;
 	if (a->status != 200 || !watch_next_page(o, w->more)) {
 		failed(w, a->status == 200
 			      ? "the API server's response is not a list"

@@ -49,6 +49,7 @@ struct watch {
 	uint64_t lost_ms;  /* when the first of those ended */
 	bool dead;         /* that has lasted: only lists bring changes */
 	char why[360]; /* the last failure; "": it goes well */
+	bool unserved; /* the last list was answered with 404 */
 };
 
 /* To be called a few times a second. */

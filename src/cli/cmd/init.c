@@ -298,8 +298,10 @@ static enum code create(struct cli_args *a, struct kube_node *k,
 	p->root_place = place_of(&p->root_key);
 	p->operator_place = place_of(&p->operator_key);
 	rc = datadir_init(p, &made, e);
-	if (rc == E_OK && p->ask != NULL)
+	if (rc == E_OK && p->ask != NULL) {
+		kube_node_warn_host(k, a->err);
 		rc = init_chart_hand_over(k, p->admin_dir, e);
+	}
 	if (rc == E_OK)
 		rc = datadir_drop(p->admin_dir, DATADIR_INIT_OPTIONS, e);
 	return rc == E_OK ? print_made(a, p, &made, e) : rc;

@@ -234,6 +234,8 @@ enum code invite_node(const struct cli_args *a, struct session *s,
 		rc = find_approved(&i, approved, e);
 	if (rc == E_OK && *approved == 0)
 		rc = invite(&i, r, e);
+	if (rc == E_OK && *approved == 0)
+		kube_node_warn_host(&i.k, a->err);
 	kube_node_close(&i.k);
 	join_token_free(&i.token.t);
 	join_token_free(&i.token.had);

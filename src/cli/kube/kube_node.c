@@ -134,6 +134,36 @@ enum code kube_node_host(
 	return rc;
 }
 
+enum code kube_node_check_host(const struct kube_node *k, struct err *e)
+{
+	const char *name = k->config.kubernetes_load_balancer;
+	json_t *service = NULL;
+	size_t n = 0;
+
+	if (k->config.advertise[0] == '\0' && name[0] != '\0' &&
+	    kubectl_get(&k->kubectl, "service", name, &service, NULL) == E_OK)
+		n = json_balancer_count(service);
+	json_decref(service);
+	return n < 2 ? E_OK
+		     : err_set(e, E_CONFLICT,
+			   "the load balancer in context %s has %zu addresses, "
+			   "but the log holds only the first, so the node "
+			   "would be cut off if that machine went. Set the "
+			   "chart's value address to a DNS name for all of "
+			   "them, or to a virtual IP address",
+			   k->kubectl.context, n);
+}
+
+void kube_node_warn_host(const struct kube_node *k, FILE *f)
+{
+	struct err why;
+
+	if (kube_node_check_host(k, &why) != E_OK)
+		(void)fprintf(f,
+		    "Warning: %s; then run quorate member set-address.\n",
+		    why.text);
+}
+
 /* ---- The Secret ---- */
 
 enum code kube_node_invite(

@@ -53,6 +53,10 @@ bool kube_node_is_ready(const struct kube_node *k);
 /* Where other clusters reach it: `advertise`, or its load balancer. */
 enum code kube_node_host(
     const struct kube_node *k, char host[256], struct err *e) MUST_CHECK;
+/* E_CONFLICT: that is only one of its load balancer's addresses. */
+enum code kube_node_check_host(
+    const struct kube_node *k, struct err *e) MUST_CHECK;
+void kube_node_warn_host(const struct kube_node *k, FILE *f);
 void kube_node_close(struct kube_node *k); /* all zeroes are fine */
 
 /* It makes its keys for that token, and asks whom the token names. */

@@ -259,7 +259,9 @@ static void on_event(struct bufferevent *bev, short what, void *arg)
 		/* libevent can report the end before the last bytes. */
 		if (c->h2 != NULL)
 			(void)receive(c);
-		ended(c, why);
+		ended(c, strstr(why, "no application protocol") != NULL
+			     ? "the server does not speak HTTP/2"
+			     : why);
 		return;
 	}
 	SSL_get0_alpn_selected(c->ssl, &name, &len);

@@ -34,6 +34,7 @@ struct policy {
 	uint64_t asking, confirmed;
 	const char *stray;    /* in plan.in_force: a rule without a block */
 	const char *late;     /* as in struct mirror_state */
+	bool unserved;        /* likewise */
 	unsigned repairs;     /* of what another writer has changed */
 	uint64_t repaired_ms; /* the last of them */
 	enum state state;
@@ -153,6 +154,7 @@ static enum code keep(struct node *n, struct policy *p, struct err *e)
 
 	mirror_read(p->mirror, &m, NULL);
 	p->late = m.late;
+	p->unserved = m.unserved;
 	if (rc != E_OK || !m.known) {
 		deny_plan_free(&p->plan);
 		p->stray = NULL;
@@ -169,6 +171,10 @@ static enum code keep(struct node *n, struct policy *p, struct err *e)
 		    "it is full at %d rules and lacks %zu; lift blocks that "
 		    "are no longer needed",
 		    DENY_RULES_MAX, p->plan.left_out);
+	if (m.unserved)
+		return err_set(e, E_UNAVAILABLE,
+		    "the API server does not know AuthorizationPolicies (HTTP "
+		    "404); install Istio's CRDs");
 	if (m.why[0] != '\0' && (!m.known || p->plan.policy != NULL))
 		return err_set(e, E_UNAVAILABLE, "%s", m.why);
 	if (l->reading)
@@ -186,6 +192,9 @@ static void note_alarm(struct deny *d, const struct policy *p, bool overdue)
 	size_t rules = json_object_size(p->plan.in_force);
 	struct err e = {0};
 
+	/* The chart may be installed before Istio. */
+	if (p->unserved && d->ledger.rows_n == 0)
+		return;
 	if (overdue)
 		e = p->why;
 	else if (is_fought_over(p))
