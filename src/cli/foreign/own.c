@@ -447,23 +447,26 @@ bool import_is_reachable(struct import *i, X509 *ca)
 	return false;
 }
 
-/* The log keeps no CRLs in a bundle without a certificate. */
+/* The log keeps no CRLs in a bundle without a certificate.  And a mesh whose
+ * workloads the corporate root signs itself needs the bundle as a sign that it
+ * is migrating. */
 static void keep_bundle(struct import *i)
 {
-	bool has_crls = false;
+	bool is_needed = false;
 
 	IMPORT_EACH_CA(i, ca)
 	{
 		if (ca->in_bundle)
 			return;
+		is_needed |= ca->given && is_corporate_anchor(i, ca->x);
 	}
 	IMPORT_EACH_CRL(i, crl)
 	{
-		has_crls = has_crls || crl->in_bundle;
+		is_needed = is_needed || crl->in_bundle;
 	}
 	IMPORT_EACH_CA(i, ca)
 	{
-		if (has_crls && ca->upstream && is_corporate_anchor(i, ca->x))
+		if (is_needed && ca->upstream && is_corporate_anchor(i, ca->x))
 			ca->in_bundle = true;
 	}
 }

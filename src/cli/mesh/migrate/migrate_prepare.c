@@ -153,8 +153,8 @@ static void note_defaults(const struct plan *p)
 		plan_note(p,
 		    "step 1's `quorate init` creates a self-signed root and "
 		    "one administrator, who signs alone. For a corporate "
-		    "root, two signatures or an offline window, follow step 1 "
-		    "of docs/tutorials/primary-remote.md instead");
+		    "root, two signatures or an offline window, follow steps 1 "
+		    "to 4 of docs/tutorials/primary-remote.md instead");
 }
 
 static bool nodes_review(const struct plan *p)
@@ -486,6 +486,11 @@ static bool trust_review(const struct plan *p)
 {
 	bool shared = shares_corporate_root(p);
 
+	if (shared && p->other_ca)
+		plan_note(p,
+		    "step 3 needs no key of the old CA, which is under the "
+		    "same corporate root. Put its certificate, all above it "
+		    "and their current CRLs into ca.pem");
 	if (shared && (!has_cross(p) || has_corporate_anchor(p)))
 		return true;
 	if (p->sites[0].mesh.plugged_in)
@@ -522,7 +527,8 @@ static void trust_command(struct buf *b, const struct plan *p)
 		plan_then(b);
 	}
 	if (p->other_ca) {
-		mesh_command(b, "quorate root import ca.pem --ca-key ca.key");
+		mesh_command(b, "quorate root import ca.pem%s",
+		    shared ? "" : " --ca-key ca.key");
 		return;
 	}
 	mesh_command(
