@@ -352,6 +352,7 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	report_unseen(&x);
 	mtls_check(&x);
 	origination_check(&x);
+	corporate_anchor_check(&x);
 	json_decref(with_sidecars);
 	json_decref(x.last_voided.issuers);
 	return r->failed ? err_nomem(e) : E_OK;

@@ -138,6 +138,8 @@ void suspended_check_ztunnel(struct exam *x, struct proxy *p);
 /* ---- rules_mtls.c ---- */
 
 void origination_check(struct exam *x);
+/* rules_anchor.c */
+void corporate_anchor_check(struct exam *x);
 void mtls_check(struct exam *x); /* after istiod_check_all */
 
 /* ---- rules_federation.c ---- */
