@@ -14,7 +14,7 @@ die() { # why
 # which is empty for this machine's own architecture.
 # shellcheck disable=SC2034 # for the scripts that source this
 arch_use() { # amd64|arm64
-	ARCH=$1 BUILT=$B SYSROOT=''
+	ARCH=$1 BUILT=$B SYSROOT='' UPGRADES=''
 	case $ARCH in
 	amd64) TRIPLET=x86_64-linux-gnu ;;
 	arm64) TRIPLET=aarch64-linux-gnu ;;
@@ -23,8 +23,30 @@ arch_use() { # amd64|arm64
 	[ "$ARCH" = "$(dpkg --print-architecture)" ] || BUILT=$B/$ARCH SYSROOT=$(realpath "$B/$ARCH/sysroot")
 }
 
-arch_query() { # argument of dpkg-query...
-	dpkg-query ${SYSROOT:+"--admindir=$SYSROOT/.apt"} "$@"
+# Sets UPGRADES to a folder with these packages of Debian 13 and their dependencies, which
+# then replace those of Debian 12.  A later Debian needs none.
+arch_upgrade() { # package...
+	grep -qx VERSION_CODENAME=bookworm /etc/os-release || return 0
+	UPGRADES=$(realpath -m "$B/upgrades-$ARCH")
+	UPGRADE=yes deploy/sysroot.sh "$UPGRADES" "$ARCH" "$@"
+}
+
+# Prints the folder below which that file is; nothing for this machine's own.
+root_of() { # absolute-path
+	if [ -n "$UPGRADES" ] && [ -e "$UPGRADES$1" ]; then echo "$UPGRADES"; else echo "$SYSROOT"; fi
+}
+
+root_of_package() { # package
+	root_of "/.apt/info/${1%:*}.list"
+}
+
+query_in() { # root argument-of-dpkg-query...
+	dpkg-query ${1:+"--admindir=$1/.apt"} "${@:2}"
+}
+
+describe() { # format package...
+	local package
+	for package in "${@:2}"; do query_in "$(root_of_package "$package")" -W -f "$1" "$package"; done
 }
 
 needed_by() { # program or library: the names of its shared libraries
@@ -33,22 +55,24 @@ needed_by() { # program or library: the names of its shared libraries
 
 # dpkg may know a file by the name that it had before /lib became /usr/lib.
 package_of() { # file
-	local real
-	real=$(realpath "$1") && real=${real#"$SYSROOT"}
-	{ arch_query -S "$real" || arch_query -S "${real#/usr}"; } 2>/dev/null | sed -n '1s/: .*//p' | grep . ||
+	local real from=$SYSROOT
+	real=$(realpath "$1")
+	[[ -z $UPGRADES || $real != "$UPGRADES"/* ]] || from=$UPGRADES
+	real=${real#"$from"}
+	{ query_in "$from" -S "$real" || query_in "$from" -S "${real#/usr}"; } 2>/dev/null | sed -n '1s/: .*//p' | grep . ||
 		die "$1 belongs to no Debian package, so its version and license are unknown"
 }
 
 # The packages' copyright notices and licenses, with the texts that they refer to.
 notices() { # package...
 	local package files=() license
-	for package; do files+=("$SYSROOT/usr/share/doc/${package%:*}/copyright"); done
 	echo "quorate $VERSION is distributed with code from these packages of Debian."
 	echo "Their sources are at https://snapshot.debian.org/."
 	for package; do
 		# shellcheck disable=SC2016 # dpkg's own variables
-		arch_query -W -f '\n======== ${Package} ${Version} ========\n\n' "$package"
-		cat "$SYSROOT/usr/share/doc/${package%:*}/copyright"
+		describe '\n======== ${Package} ${Version} ========\n\n' "$package"
+		files+=("$(root_of_package "$package")/usr/share/doc/${package%:*}/copyright")
+		cat "${files[-1]}"
 	done
 	# shellcheck disable=SC2013 # the names have no spaces
 	for license in $(grep -ohE '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' "${files[@]}" | sort -u); do
@@ -59,7 +83,7 @@ notices() { # package...
 # A software bill of materials (SPDX 2.3).
 sbom() { # name relationship package...
 	# shellcheck disable=SC2016 # dpkg's and jq's own variables
-	arch_query -W -f '${Package}\t${Version}\t${Architecture}\n' "${@:3}" |
+	describe '${Package}\t${Version}\t${Architecture}\n' "${@:3}" |
 		jq -Rn --arg name "$1" --arg relationship "$2" --arg version "$VERSION" --arg created "$CREATED" '
 	def id: gsub("[^A-Za-z0-9.-]"; "-") | "SPDXRef-" + .;
 	def package: {SPDXID: (.name | id), name, versionInfo, downloadLocation: "NOASSERTION",

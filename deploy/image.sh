@@ -22,8 +22,8 @@ add_libraries() { # name...
 	local lib
 	for lib in "${@/#//lib/$TRIPLET/}"; do
 		[ ! -e "$root$lib" ] || continue
-		install -D -m 755 "$SYSROOT$lib" "$root$lib"
-		package_of "$SYSROOT$lib"
+		install -D -m 755 "$(root_of "$lib")$lib" "$root$lib"
+		package_of "$(root_of "$lib")$lib"
 		# shellcheck disable=SC2046 # words
 		add_libraries $(needed_by "$root$lib")
 	done
@@ -34,7 +34,7 @@ fill_root() {
 	mkdir -p "$root"/{etc,tmp,usr/bin,var/lib/quorate} "$docs"
 	install -s --strip-program="$TRIPLET-strip" -m 755 "$BUILT"/bin/quorate{,d} "$root/usr/bin"
 	loader=$(readelf -l "$root/usr/bin/quorated" | sed -n 's/.*interpreter: \(.*\)\]$/\1/p')
-	install -D -m 755 "$SYSROOT$loader" "$root$loader"
+	install -D -m 755 "$(root_of "$loader")$loader" "$root$loader"
 	# quorate loads p11-kit at run time, for an image that adds an HSM's module.
 	# shellcheck disable=SC2046 # words
 	packages=$(add_libraries libp11-kit.so.0 $(needed_by "$root/usr/bin/quorated") \
@@ -102,6 +102,8 @@ archive() { # file descriptor
 mkdir "$work/all.oci"
 for arch; do
 	arch_use "$arch"
+	# OpenSSL 3.5 has X25519MLKEM768, the only group of Istio's COMPLIANCE_POLICY=pqc.
+	arch_upgrade libssl3t64
 	root=$work/$arch layout=$work/$arch.oci
 	fill_root
 	manifest=$(image | tee -a "$work/images")

@@ -4,7 +4,8 @@
 # from this machine's Debian sources.  apt keeps its state in DIRECTORY/.apt, so this
 # needs no root, and the machine's own dpkg learns nothing of another architecture.
 # A directory that already has these packages is left alone.
-# usage: sysroot.sh DIRECTORY ARCHITECTURE PACKAGE...
+# With UPGRADE=yes, a Debian 12 machine takes the packages of Debian 13.
+# usage: [UPGRADE=yes] sysroot.sh DIRECTORY ARCHITECTURE PACKAGE...
 set -euo pipefail
 root=$(realpath -m "$1") arch=$2
 shift 2
@@ -31,7 +32,7 @@ touch "$state/status"
 # shellcheck disable=SC2016 # apt's own variables
 apt-get indextargets 'Created-By: Packages' 'Origin: Debian' 'Component: main' --format \
 	'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $(REPO_URI) $(RELEASE) main' |
-	sort -u >"$state/sources.list"
+	sed "${UPGRADE:+s/ bookworm/ trixie/}" | sort -u >"$state/sources.list"
 [ -s "$state/sources.list" ] || die "apt knows no source of Debian's packages; run apt-get update"
 apt_get update --error-on=any
 apt_get install -y --download-only --no-install-recommends "$@" >/dev/null

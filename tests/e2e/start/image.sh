@@ -42,7 +42,7 @@ same "that archive holds one manifest, configuration and layer" 3 \
 	"$(tar -tf "$single" | grep -c 'blobs/sha256/.')"
 same "nobody's root runs it" 65532:65532 "$(jq -r .config.User "$CONFIG")"
 check "it says what is in it" file_holds "$FILES-$NATIVE.spdx.json" \
-	'.packages | map(.name) | contains(["quorate", "libssl3", "libp11-kit0"])'
+	'.packages | map(.name) | contains(["quorate", "libssl3t64", "libp11-kit0"])'
 check "and under which licenses" grep -q '^======== libssl3' "$T/root/usr/share/doc/quorate/THIRD-PARTY-NOTICES"
 
 # ---- A node in it, as a runtime starts it: another user, no more files ----
@@ -59,6 +59,22 @@ PID["east"]=$!
 check "a node runs in it" node_wait east
 must "its tokens are taken" cluster_keys east
 check "and issues" request "$T/cart" "$(token east shop cart)"
+# Prints the type of the first record that answers a ClientHello with only this group.
+hello_with() { # group, in hexadecimal
+	python3 - "${ADDR[east]}" "$1" <<'END'
+import os, socket, sys
+def vector(size, data): return len(data).to_bytes(size, "big") + data
+def extension(kind, data): return kind.to_bytes(2, "big") + vector(2, data)
+extensions = (extension(43, vector(1, b"\3\4")) + extension(10, vector(2, bytes.fromhex(sys.argv[2])))
+              + extension(51, vector(2, b"")) + extension(13, vector(2, bytes.fromhex("040305030804"))))
+hello = b"\3\3" + os.urandom(32) + b"\0" + vector(2, b"\x13\1") + b"\1\0" + vector(2, extensions)
+with socket.create_connection((sys.argv[1], 8443), 30) as s:
+    s.sendall(b"\x16\3\1" + vector(2, b"\1" + vector(3, hello)))
+    print({b"\x16": "handshake"}.get(s.recv(1), "alert"))
+END
+}
+same "it takes X25519MLKEM768, which Istio's COMPLIANCE_POLICY=pqc offers, and no unknown group" \
+	"handshake alert" "$(hello_with 11ec) $(hello_with 7a7a)"
 expect 0 "the command is there too" 'quorate [0-9]' \
 	chroot --userspec=65532:65532 "$T/root" /usr/bin/quorate --version
 finish
