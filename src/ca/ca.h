@@ -483,6 +483,18 @@ enum code ca_replay_copy(struct ca_replay **out, const struct ca_replay *from,
  * reason, if apply would refuse it. */
 enum code ca_replay_suppose(
     struct ca_replay *r, const struct ca_admin *c, struct err *e) MUST_CHECK;
+/* The same for one command after the other, with nothing else done to r in
+ * between.  Many profiles then take linear time.  Starts as {0}. */
+struct ca_series {
+	/* Before the last command; it may lack changes of other profiles. */
+	struct ca_view *was;
+	struct buf names; /* of the profiles that were set since */
+};
+enum code ca_replay_suppose_next(struct ca_replay *r, struct ca_series *s,
+    const struct ca_admin *c, struct err *e) MUST_CHECK;
+void ca_series_end(struct ca_series *s);
+enum code ca_replay_suppose_all(struct ca_replay *r,
+    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 /* The same.  *changes: the trust configuration is different afterwards. */
 enum code ca_replay_effect(struct ca_replay *r, const struct ca_admin *c,
     bool *changes, struct err *e) MUST_CHECK;

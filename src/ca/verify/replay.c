@@ -170,6 +170,72 @@ enum code ca_replay_suppose(
 	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
 }
 
+static bool has_set(const struct ca_series *s, struct span name)
+{
+	for (size_t at = 0; at < s->names.len;
+	     at += strlen((const char *)s->names.p + at) + 1)
+		if (span_eq_str(name, (const char *)s->names.p + at))
+			return true;
+	return false;
+}
+
+/* The rules for a profile read no other profile, so one view serves for all
+ * with different names.  Loading a view takes time for every profile. */
+static enum code suppose_profile(
+    struct ca *ca, struct ca_series *s, const struct ca_admin *c, struct err *e)
+{
+	struct ca_result result = {0};
+	enum code rc;
+
+	buf_add(&s->names, c->u.set_profile.name.p, c->u.set_profile.name.len);
+	buf_add(&s->names, "", 1);
+	if ((rc = buf_check(&s->names, e)) != E_OK)
+		return rc;
+	state_begin(ca);
+	if ((rc = profile_set(ca, s->was, c, &result, e)) != E_OK ||
+	    (rc = state_end(ca, refused(&result), e)) != E_OK)
+		return rc;
+	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
+}
+
+enum code ca_replay_suppose_next(struct ca_replay *r, struct ca_series *s,
+    const struct ca_admin *c, struct err *e)
+{
+	bool is_profile = c->kind == CA_ADMIN_SET_PROFILE;
+
+	if (!is_profile || s->names.len == 0 ||
+	    has_set(s, c->u.set_profile.name)) {
+		const struct ca_view *v;
+		enum code rc = ca_replay_view(r, &v, e);
+
+		ca_series_end(s);
+		if (rc != E_OK)
+			return rc;
+		s->was = ca_view_ref(r->ca->view);
+	}
+	return is_profile ? suppose_profile(r->ca, s, c, e)
+			  : ca_replay_suppose(r, c, e);
+}
+
+void ca_series_end(struct ca_series *s)
+{
+	ca_view_unref(s->was);
+	buf_free(&s->names);
+	*s = (struct ca_series){0};
+}
+
+enum code ca_replay_suppose_all(struct ca_replay *r,
+    const struct ca_admin *commands, size_t n, struct err *e)
+{
+	struct ca_series s = {0};
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < n; i++)
+		rc = ca_replay_suppose_next(r, &s, &commands[i], e);
+	ca_series_end(&s);
+	return rc;
+}
+
 void ca_replay_advance(struct ca_replay *r, uint64_t time_ms)
 {
 	if (time_ms > r->ca->meta.time_ms)

@@ -24,6 +24,7 @@
 #include "json/json.h"
 #include "pki/fit.h"
 #include "pki/issuer_keys.h"
+#include "wire/wire.h"
 
 /* One command, between the states that the others leave. */
 struct step {
@@ -31,7 +32,7 @@ struct step {
 	const struct checks *k;
 	const struct ca_admin *c;
 	const struct ca_view *was;
-	const struct ca_view *is; /* NULL: the nodes would refuse it */
+	const struct ca_view *is; /* NULL: refused, or it sets a profile */
 	bool unchanged;           /* since the approval request was written */
 };
 
@@ -60,32 +61,28 @@ static enum code check_operator(const struct step *t, struct err *e)
 	return E_OK;
 }
 
-/* NULL: out of memory, or there is none. */
-static json_t *profile_without_clients(
-    const struct ca_view *v, struct span name)
+/* Appends the profile as a command has it, but without its clients. */
+static bool add_without_clients(struct buf *out, const struct ca_profile *p)
 {
-	json_t *view = json_view(v), *row, *found = NULL;
-	size_t i;
+	static const uint8_t nonce[CA_NONCE_LEN];
+	struct ca_admin c = {.kind = CA_ADMIN_SET_PROFILE, .u.set_profile = *p};
 
-	json_array_foreach(json_object_get(view, "profiles"), i, row)
-	{
-		if (span_eq(json_text(row, "name"), name))
-			found = row;
-	}
-	(void)json_object_del(json_incref(found), "clients");
-	json_decref(view);
-	return found;
+	c.u.set_profile.clients_n = 0;
+	return wire_admin_payload(
+		   out, p->name, SPAN_EMPTY, nonce, 0, &c, 1, NULL) == E_OK;
 }
 
 static bool changes_only_clients(const struct step *t)
 {
-	struct span name = t->c->u.set_profile.name;
-	json_t *was = profile_without_clients(t->was, name);
-	json_t *is = profile_without_clients(t->is, name);
-	bool same = json_equal(was, is);
+	const struct ca_profile *p = &t->c->u.set_profile;
+	const struct ca_profile *had = ca_view_profile(t->was, p->name);
+	struct buf was = {0}, is = {0};
+	bool same = had != NULL && add_without_clients(&was, had) &&
+		    add_without_clients(&is, p) &&
+		    span_eq(buf_span(&was), buf_span(&is));
 
-	json_decref(was);
-	json_decref(is);
+	buf_free(&was);
+	buf_free(&is);
 	return same;
 }
 
@@ -95,7 +92,8 @@ static enum code check_profile(const struct step *t, struct err *e)
 	const struct ca_profile *p = &t->c->u.set_profile;
 	enum code rc;
 
-	if (p->removed || (t->is != NULL && changes_only_clients(t)))
+	if (p->removed ||
+	    (t->k->refusal.code == E_OK && changes_only_clients(t)))
 		return E_OK;
 	if ((rc = profile_check_chain(t->s->args, t->was, p, e)) == E_OK)
 		profile_warn(t->s->args, p);
@@ -340,26 +338,24 @@ static bool is_unchanged(const struct session *s, const struct checks *k)
 }
 
 static enum code take_step(struct session *s, struct checks *k,
-    struct ca_replay *copy, const struct ca_admin *c, struct err *e)
+    struct ca_replay *copy, struct ca_series *series, const struct ca_admin *c,
+    struct err *e)
 {
 	struct step t = {
 	    .s = s, .k = k, .c = c, .unchanged = is_unchanged(s, k)};
-	struct ca_view *was = NULL;
-	enum code rc = ca_view_load(ca_replay_state(copy), &was, e);
+	enum code rc = ca_replay_suppose_next(copy, series, c, &k->refusal);
 
-	t.was = was;
-	if (rc == E_OK &&
-	    (rc = ca_replay_suppose(copy, c, &k->refusal)) == E_OK)
+	t.was = series->was;
+	if (rc == E_OK && c->kind != CA_ADMIN_SET_PROFILE)
 		rc = ca_replay_view(copy, &t.is, e);
 	else if (rc == E_DENIED)
 		rc = E_OK;
-	else if (k->refusal.code != E_OK)
+	else if (rc != E_OK)
 		(void)err_set(e, rc, "%s", k->refusal.text);
 	for (size_t i = 0; rc == E_OK && i < sizeof(table) / sizeof(*table);
 	     i++)
 		if (table[i].kind == c->kind)
 			rc = table[i].check(&t, e);
-	ca_view_unref(was);
 	return rc;
 }
 
@@ -393,6 +389,7 @@ static uint64_t trust_index(const struct session *s)
 enum code checks_run(struct session *s, struct checks *k, struct err *e)
 {
 	struct ca_replay *copy = NULL;
+	struct ca_series series = {0};
 	uint64_t read_at;
 	enum code rc;
 
@@ -403,7 +400,8 @@ enum code checks_run(struct session *s, struct checks *k, struct err *e)
 	rc = checks_copy_trust(&copy, s, k, e);
 	for (size_t i = 0; rc == E_OK && k->refusal.code == E_OK && i < k->n;
 	     i++)
-		rc = take_step(s, k, copy, &k->commands[i], e);
+		rc = take_step(s, k, copy, &series, &k->commands[i], e);
+	ca_series_end(&series);
 	ca_replay_close(copy);
 	if (rc == E_OK && trust_index(s) != read_at)
 		return err_set(

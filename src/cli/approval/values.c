@@ -103,8 +103,8 @@ json_t *values_of(struct session *s, const struct checks *k)
 
 	if (rc == E_OK)
 		rc = checks_copy_trust(&copy, s, k, &why);
-	for (size_t i = 0; rc == E_OK && i < k->n; i++)
-		rc = ca_replay_suppose(copy, &k->commands[i], &why);
+	if (rc == E_OK)
+		rc = ca_replay_suppose_all(copy, k->commands, k->n, &why);
 	if (rc == E_OK && (rc = ca_replay_view(s->trust, &was, &why)) == E_OK &&
 	    (rc = ca_replay_view(copy, &is, &why)) == E_OK) {
 		rc = changes_add(lines, was, is, &why);

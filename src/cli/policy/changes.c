@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "cli/term/output.h"
-#include "cli/session/view.h"
 
 void changes_duration(struct buf *out, long long s)
 {
@@ -113,44 +112,6 @@ static bool add_object(
 	return ok;
 }
 
-static bool add_list(
-    json_t *lines, const char *list, const char *kind, json_t *was, json_t *is)
-{
-	bool ok = true;
-
-	for (int fresh = 0; fresh <= 1; fresh++) {
-		const json_t *rows = json_object_get(fresh ? is : was, list);
-
-		for (size_t i = 0; ok && i < json_array_size(rows); i++) {
-			const char *name =
-			    output_string(json_array_get(rows, i), "name");
-			const json_t *had = view_named(was, list, name);
-			json_t *has = view_named(is, list, name);
-			char of[100];
-
-			snprintf(of, sizeof(of), "%.20s %.70s", kind, name);
-			if (fresh ? had == NULL && has != NULL : had != NULL)
-				ok = add_object(lines, of, had, has);
-		}
-	}
-	return ok;
-}
-
-enum code changes_add(json_t *lines, const struct ca_view *was,
-    const struct ca_view *is, struct err *e)
-{
-	json_t *a = json_view(was), *b = json_view(is);
-	bool ok = !json_failed(a) && !json_failed(b) &&
-		  add_object(lines, "Policy", json_object_get(a, "policy"),
-		      json_object_get(b, "policy")) &&
-		  add_list(lines, "clusters", "Cluster", a, b) &&
-		  add_list(lines, "profiles", "Profile", a, b);
-
-	json_decref(a);
-	json_decref(b);
-	return ok ? E_OK : err_nomem(e);
-}
-
 /* ---- Object by object ---- */
 
 /* {NAME: row}, without those that are removed. */
@@ -230,6 +191,41 @@ json_t *changes_of(const struct changes *c, const struct ca_admin *command)
 		return lines;
 	json_decref(lines);
 	return NULL;
+}
+
+/* Those that there were, and then the new ones. */
+static bool add_kind(json_t *lines, const struct changes *c, const char *kind)
+{
+	json_t *was = json_object_get(c->was, kind), *row;
+	const char *name;
+	bool ok = true;
+
+	json_object_foreach(was, name, row)
+	{
+		ok = ok && add_named(lines, c, kind, span_str(name));
+	}
+	json_object_foreach(json_object_get(c->is, kind), name, row)
+	{
+		if (json_object_get(was, name) == NULL)
+			ok = ok && add_named(lines, c, kind, span_str(name));
+	}
+	return ok;
+}
+
+enum code changes_add(json_t *lines, const struct ca_view *was,
+    const struct ca_view *is, struct err *e)
+{
+	struct changes c;
+	enum code rc = changes_open(&c, was, is, e);
+
+	if (rc == E_OK &&
+	    !(add_object(lines, "Policy", json_object_get(c.was, "Policy"),
+		  json_object_get(c.is, "Policy")) &&
+		add_kind(lines, &c, "Cluster") &&
+		add_kind(lines, &c, "Profile")))
+		rc = err_nomem(e);
+	changes_close(&c);
+	return rc;
 }
 
 /* ---- Printing ---- */

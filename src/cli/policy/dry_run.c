@@ -182,9 +182,9 @@ enum code dry_run(struct cli_args *a, const struct ca_admin *commands, size_t n,
 		rc = session_seen(s, &was, e);
 	if (rc == E_OK && (rc = ca_replay_copy(&t.was, s->trust, e)) == E_OK)
 		rc = ca_replay_copy(&t.is, s->trust, e);
-	for (size_t i = 0; rc == E_OK && i < n; i++)
-		if ((rc = ca_replay_suppose(t.is, &commands[i], e)) == E_DENIED)
-			err_wrap(e, rc, "the change would be refused");
+	if (rc == E_OK &&
+	    (rc = ca_replay_suppose_all(t.is, commands, n, e)) == E_DENIED)
+		err_wrap(e, rc, "the change would be refused");
 	if (rc == E_OK && (rc = ca_replay_view(t.is, &is, e)) == E_OK &&
 	    (rc = changes_add(t.changes, was, is, e)) == E_OK &&
 	    (rc = read_week(&t, s, e)) == E_OK)

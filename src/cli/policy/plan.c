@@ -69,6 +69,7 @@ enum code policy_plan_make(struct policy_plan *p, struct ca_replay *before,
     struct declared_item *const *items, size_t n, const char *path,
     struct err *e)
 {
+	struct ca_series series = {0};
 	const struct ca_view *was;
 	enum code rc = ca_replay_view(before, &was, e);
 
@@ -78,10 +79,12 @@ enum code policy_plan_make(struct policy_plan *p, struct ca_replay *before,
 	if (rc == E_OK)
 		rc = ca_replay_copy(&p->after, before, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++) {
-		rc = ca_replay_suppose(p->after, &items[i]->command, e);
+		rc = ca_replay_suppose_next(
+		    p->after, &series, &items[i]->command, e);
 		if (rc != E_OK)
-			return refuse(path, items[i]->line, rc, e);
+			(void)refuse(path, items[i]->line, rc, e);
 	}
+	ca_series_end(&series);
 	return rc == E_OK ? keep_changed(p, was, items, n, e) : rc;
 }
 

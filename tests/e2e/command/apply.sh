@@ -80,6 +80,9 @@ expect 1 "too much at once" 'nothing was signed' applies "$many"
 expect 0 "goes in parts" 'Changes remaining: 1\.' applies "$many" --in-parts
 expect 0 "to its end" 'c17 is new' applies "$many"
 expect 0 "clusters are pruned" 'c1 is removed' q apply -f "$f" --prune --in-parts
+many="profiles:$(printf '\n  p%s: {door: vault, dns: a.example}' {1..40})"
+expect 0 "one run applies all parts" 'Profile p40 is new' applies "$many" --all-parts
+expect 0 "and leaves nothing" 'Nothing changes' applies "$many"
 
 must "a second administrator" q operator add dora --new "$T/dora" --role admin
 must "who has to sign" applies 'policy: {admin-signatures: 2}'
