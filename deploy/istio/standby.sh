@@ -2,7 +2,8 @@
 # Runs a standby istiod in the remote of a primary-remote mesh (docs/runbooks/primary-lost.md).
 # `quorate apply` writes this script, and what it needs, to rendered/REMOTE/standby.
 #
-#   standby.sh save    copy the primary's Istio objects and Helm values to saved/REMOTE
+#   standby.sh save    copy the primary's Istio objects and Helm values to a Secret in the remote
+#   standby.sh fetch   copy them from there to saved/REMOTE, as save and start also do
 #   standby.sh start   load those objects into the remote, and start istiod there
 #   standby.sh stop    return to the primary's istiod, and remove the copy
 #
@@ -10,6 +11,7 @@
 # also need ISTIO_HOME, the directory of the installed Istio release.  If your kubectl contexts
 # have other names, set PRIMARY_CONTEXT and REMOTE_CONTEXT.
 set -eu -o pipefail
+umask 077
 primary_name=primary
 remote_name=remote
 
@@ -24,6 +26,7 @@ fail() {
 }
 primary() { kubectl --context "$primary_context" --namespace istio-system "$@"; }
 remote() { kubectl --context "$remote_context" --namespace istio-system "$@"; }
+store() { kubectl --context "$remote_context" --namespace quorate-system "$@"; }
 values() { helm get values istiod --kube-context "$1" --namespace istio-system --output json | jq -S .; }
 rules() { "$1" get authorizationpolicy quorate-deny --ignore-not-found --output 'jsonpath={.spec}'; }
 
@@ -41,30 +44,54 @@ check_ready() {
 	local runs
 	[ -d "${ISTIO_HOME-}/manifests/charts" ] ||
 		fail "set ISTIO_HOME to the directory of the installed Istio release"
-	[ -f "$saved/istiod-remote.json" ] ||
-		fail "$saved has no saved files; get them from the machine that last ran quorate apply"
-	runs=$(kubectl --context "$remote_context" --namespace quorate-system get configmap quorate \
-		--output 'jsonpath={.metadata.labels.app\.kubernetes\.io/version}')
+	runs=$(store get configmap quorate --output 'jsonpath={.metadata.labels.app\.kubernetes\.io/version}')
 	grep -qx "appVersion: \"\?$runs\"\?" "$here/../../chart/Chart.yaml" ||
 		fail "the node in $remote_name runs quorate $runs, but rendered/chart is another version"
 }
 
-# All files are read before any is replaced.
+# The files can have secrets, such as API keys in an EnvoyFilter, so Git must not get them.
+# In the remote, whoever is on call finds the newest ones.  It prints whether they have changed.
 save() {
-	local runs objects of_primary of_remote
+	local runs objects of_primary of_remote all had
 	runs=$(remote get deployment istiod --ignore-not-found --output name)
 	[ -z "$runs" ] || fail "the standby runs, so the saved files stay as they are"
 	of_primary=$(values "$primary_context")
 	of_remote=$(values "$remote_context")
 	objects=$(primary get istio-io --all-namespaces --output json | jq -S -f "$here/standby.jq")
-	mkdir -p "$saved"
-	keep mesh.json "$objects"
-	keep istiod-primary.json "$of_primary"
-	keep istiod-remote.json "$of_remote"
+	all=$(printf '%s\n' "$of_primary" "$of_remote" "$objects" |
+		jq -cSs '{"istiod-primary": .[:1], "istiod-remote": .[1:2], "mesh": .[2:]}')
+	had=$(stored)
+	if [ "$all" = "$had" ]; then
+		echo "The saved files are current."
+	elif [ "${DRY_RUN-}" = yes ]; then
+		echo "The saved files are missing or out of date."
+	else
+		gzip -9n <<<"$all" |
+			store create secret generic quorate-standby --from-file saved.json.gz=/dev/stdin --dry-run=client --output json |
+			store apply --server-side --field-manager standby --filename - >/dev/null
+		echo "Saved the files in the Secret quorate-standby of $remote_name."
+	fi
+	[ "${DRY_RUN-}" = yes ] || unpack "$all"
 }
-keep() { # file text
-	printf '%s\n' "$2" >"$saved/$1.new"
-	mv "$saved/$1.new" "$saved/$1"
+stored() {
+	local packed
+	packed=$(store get secret quorate-standby --ignore-not-found --output 'jsonpath={.data.saved\.json\.gz}') || return
+	[ -z "$packed" ] || base64 --decode <<<"$packed" | gzip -d
+}
+unpack() { # all-files
+	local name
+	mkdir -p "$saved"
+	echo '*' >"$saved/.gitignore"
+	for name in mesh istiod-primary istiod-remote; do
+		jq --arg name $name '.[$name][]' <<<"$1" >"$saved/$name.new"
+		mv "$saved/$name.new" "$saved/$name.json"
+	done
+}
+fetch() {
+	local all
+	all=$(stored)
+	[ -n "$all" ] || fail "$remote_name has no saved files; quorate apply saves them while $primary_name is up"
+	unpack "$all"
 }
 
 # Deny rules are always turned on, because no CRL can list what the lost primary has certified.
@@ -72,6 +99,7 @@ keep() { # file text
 start() {
 	local identity
 	check_ready
+	fetch
 	identity=$(jq -r --arg name "$remote_name" '
 		((.istiodRemote.injectionPath // .istiodRemote.injectionURL // "") |
 			capture("/cluster/(?<cluster>[^/]+)(/net/(?<network>[^/]+))?") // {}) as $path |
@@ -88,10 +116,11 @@ start() {
 	echo "The standby istiod runs in $remote_name. Proxies there see only its services until you stop it."
 }
 
-# A rule that only the remote has would be lost.
+# A rule that only the remote has would be lost.  After a rebuild, the local files have the new address.
 stop() {
 	local ours theirs
 	check_ready
+	[ -f "$saved/istiod-remote.json" ] || fetch
 	primary rollout status deployment/istiod
 	ours=$(rules remote)
 	theirs=$(rules primary)
@@ -110,9 +139,9 @@ stop() {
 }
 
 case $#:${1-} in
-1:save | 1:start | 1:stop) "$1" ;;
+1:save | 1:fetch | 1:start | 1:stop) "$1" ;;
 *)
-	echo "usage: $0 save|start|stop" >&2
+	echo "usage: $0 save|fetch|start|stop" >&2
 	exit 2
 	;;
 esac

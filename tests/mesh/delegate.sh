@@ -2,7 +2,7 @@
 # An istiod that keeps a CA of its own gets it from our root: its workloads and
 # those of a cluster with certificates of ours talk, each through its Envoy, until
 # that CA is revoked.  The commands are those of docs/how-to/delegate-to-istiod.md
-# and docs/tutorials/istio.md (page.sh).
+# and docs/how-to/install-by-hand.md (page.sh).
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"

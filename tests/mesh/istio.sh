@@ -2,7 +2,7 @@
 # Two clusters, each with Istio from its own charts and our chart beside it: the
 # webhook injects sidecars, and curl reaches a server through Envoy, mTLS and
 # Envoy, with certificates that no istiod signed.  A node dies; an identity is
-# revoked.  The commands are those of docs/tutorials/istio.md (page.sh).  About 90 s, once the
+# revoked.  The commands are those of docs/how-to/install-by-hand.md (page.sh).  About 90 s, once the
 # peers are built.
 set -u
 # shellcheck source=tests/lib.sh

@@ -281,13 +281,17 @@ balancer_gives() { # cluster address [namespace/service]: what a load balancer w
 
 # The first pod of a StatefulSet or Deployment, as its controller would make it.
 pod_of_set() { # cluster namespace/name [deployment]
-	kubectl --context "$1" --namespace "${2%/*}" get "${3:-statefulset}" "${2#*/}" -o json |
-		jq --arg name "${2#*/}-0" '.spec
+	local set
+	set=$(kubectl --context "$1" --namespace "${2%/*}" get "${3:-statefulset}" "${2#*/}" -o json) || return
+	[ -n "${3-}" ] || k "$1" PATCH "/apis/apps/v1/namespaces/${2%/*}/statefulsets/${2#*/}/status" \
+		"$(jq '.metadata.generation | {status: {observedGeneration: ., updateRevision: "\(.)"}}' <<<"$set")" \
+		application/merge-patch+json >/dev/null || return
+	jq --arg name "${2#*/}-0" '.spec.template.metadata.labels["controller-revision-hash"] = "\(.metadata.generation)" | .spec
 		| {apiVersion: "v1", kind: "Pod", metadata: .template.metadata, spec: .template.spec}
 			+ {claims: [.volumeClaimTemplates[]?.metadata.name]}
 		| .metadata.name = $name | .spec.nodeName = "machine"
 		| .spec.volumes += [.claims[] | {name: ., persistentVolumeClaim: {claimName: .}}]
-		| del(.claims)' |
+		| del(.claims)' <<<"$set" |
 		kubectl --context "$1" --namespace "${2%/*}" create -f -
 }
 

@@ -164,13 +164,16 @@ def provision(wanted):
     return claim is not None and "deletionTimestamp" not in claim["metadata"]
 
 
-def scale(pods, wanted):
+def scale(pods, wanted, generation):
     pod = pods.get("quorate-0")
     if pod and not wanted and "deletionTimestamp" not in pod["metadata"]:
         api("DELETE", f"{CORE}/pods/quorate-0")
     elif wanted and not pods and provision(wanted):
         pod = wanted["template"]
         pod["metadata"]["name"] = "quorate-0"
+        pod["metadata"]["labels"]["controller-revision-hash"] = str(generation)
+        api("PATCH", f"{SETS}/quorate/status",
+            {"status": {"observedGeneration": generation, "updateRevision": str(generation)}})
         pod["spec"]["volumes"].append(
             {"name": "data", "persistentVolumeClaim": {"claimName": CLAIM}})
         api("POST", f"{CORE}/pods", pod)
@@ -211,8 +214,10 @@ def main():
     while True:
         changed.clear()
         pods = {p["metadata"]["name"]: p for p in api("GET", f"{CORE}/pods")["items"]}
-        spec = (api("GET", f"{SETS}/quorate") or {}).get("spec")
-        scale(pods, spec if spec and spec["replicas"] > 0 else None)
+        found = api("GET", f"{SETS}/quorate")
+        spec = found and found["spec"]
+        scale(pods, spec if spec and spec["replicas"] > 0 else None,
+              found and found["metadata"]["generation"])
         if name is None and pods:
             name = min(pods)
             kubelet = run(pods[name])

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# tests/mesh/page.sh -- the commands of docs/tutorials/istio.md and
+# tests/mesh/page.sh -- the commands of docs/how-to/install-by-hand.md and
 # docs/how-to/delegate-to-istiod.md, as a reader types them.  Scripts source it after
 # tests/mesh/lib.sh.
 #
@@ -21,7 +21,7 @@
 
 # shellcheck source=tests/debian.sh disable=SC2153 # ROOT is tests/lib.sh's
 . "$ROOT/tests/debian.sh"
-TUTORIAL=$ROOT/docs/tutorials/istio.md
+TUTORIAL=$ROOT/docs/how-to/install-by-hand.md
 DELEGATION=$ROOT/docs/how-to/delegate-to-istiod.md
 TRUST_DOMAIN=corp.example
 
@@ -46,7 +46,7 @@ reader_debian() {
 	debian_new "$SUITE" sudo && mkdir -p "$DEBIAN/root/build/deb" || exit
 	# shellcheck source=/dev/null
 	version=$(. "$DEBIAN/etc/os-release" && echo "$VERSION_ID")
-	cp "$B"/deb/*"~deb${version}_"*.deb "$DEBIAN/root/build/deb" && install=$(block build/deb) || exit
+	cp "$B"/deb/*"~deb${version}_"*.deb "$DEBIAN/root/build/deb" && install=$(TUTORIAL=$ROOT/docs/tutorials/istio.md block build/deb) || exit
 	inside env -C /root bash -ec "$install" >"$DEBIAN/log" 2>&1 ||
 		{ not_ok "Debian $version has the package" "$(tail "$DEBIAN/log")"; exit 1; }
 	ok "Debian $version has the package"

@@ -36,15 +36,14 @@ must "a new pod is injected" remote_workload remote box "$NET.122"
 check "its sidecar is ready" wait_for 60 pod_ready remote shop/box
 check "it reaches till" wait_for 30 ask remote "$NET.122"
 node_kill box
-check "the block can be repeated" on_call istiod=true
-expect 1 "saving fails without the primary" unreachable runbook 'helm get values'
-check "and keeps the earlier copy" grep caAddress "$T/reader/istiod-primary.yaml"
+check "the start can be repeated" on_call 'standby.sh start'
+check "the saved files are as they were" grep caAddress "$T/reader/saved/remote/istiod-primary.json"
 
 kube_start primary
 must "the primary's API server returns" wait_for 120 k primary GET /readyz
 pod_start istiod-primary primary istio-system/istiod-0 "$NET.111"
 must "so does its istiod, which validates deny rules" wait_for 120 curl -sS --fail --max-time 2 "http://$NET.111:8080/ready"
-expect 1 "the remote does not return while the primary lacks the rule" '^> .*sa/cart' on_call 'diff <'
+expect 1 "the remote does not return while the primary lacks the rule" 'primary lacks deny rules' on_call 'standby.sh stop'
 pod_start primary primary quorate-system/quorate-0 "$NET.101"
 primary_takes_over cart
 check "a CRL now lists the stolen key" wait_for 30 fails_with 'certificate revoked' served cart

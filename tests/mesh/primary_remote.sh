@@ -1,6 +1,6 @@
 #!/bin/bash
 # Istio's primary-remote topology on two networks, with the commands of
-# docs/tutorials/primary-remote.md.  One real istiod injects and configures the
+# docs/how-to/primary-remote-by-hand.md.  One real istiod injects and configures the
 # sidecars of both clusters, each cluster's node signs for its own pods, and traffic
 # crosses the east-west gateways in both directions.
 # shellcheck disable=SC2317 # functions that check and wait_for call

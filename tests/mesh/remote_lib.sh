@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # tests/mesh/remote_lib.sh -- Istio's primary-remote topology, from the commands of
-# docs/tutorials/primary-remote.md.  Scripts source it after tests/mesh/page.sh.
+# docs/how-to/primary-remote-by-hand.md.  Scripts source it after tests/mesh/page.sh.
 #
 #	network_new; peers_need; world_new
 #	remote_reader_new     # in place of reader_new
@@ -12,7 +12,7 @@
 # primary's pods find their node and istiod in /etc/hosts.
 
 MULTI_PRIMARY=$TUTORIAL
-TUTORIAL=$ROOT/docs/tutorials/primary-remote.md
+TUTORIAL=$ROOT/docs/how-to/primary-remote-by-hand.md
 THEFT_RUNBOOK=$ROOT/docs/runbooks/primary-lost.md
 # shellcheck disable=SC2034 # page.sh reads it
 DELEGATION=/dev/null
@@ -22,8 +22,10 @@ remote_reader_new() {
 	istio_images && reader_new && istio_release_new || return
 	cat >>"$T/stand-ins" <<'END'
 kubectl() {
-	[[ $* != *"rollout status deployment/istiod" ]] ||
+	if [[ $* = *"rollout status deployment/istiod" ]]; then
+		command kubectl "${@:1:4}" wait --timeout=60s --for=create pod/istiod-0 || return
 		set -- "${@:1:4}" wait --timeout=60s --for=condition=Ready pod/istiod-0
+	fi
 	command kubectl "$@"
 }
 END
@@ -157,6 +159,35 @@ issued_by() { # identity cluster: all of its certificates are from that cluster'
 
 runbook() { TUTORIAL=$THEFT_RUNBOOK typed "$@"; } # text [what sed changes in it]
 on_call() { runbook "$1" "${2-};1a export QUORATE_IDENTITY=carol"; }
+
+# Describes the trust domain that single commands have installed, with a standby.
+standby_file_write() {
+	cat >"$T/reader/quorate.yaml" <<END
+trust-domain: $TRUST_DOMAIN
+root:
+  sha256: ""
+policy:
+$(q export | sed -n '/^policy:/,/^[a-z]/{/^ /p}')
+install:
+  values: $(helm get values quorate --kube-context primary --namespace quorate-system -o json |
+		jq -c '{image, config} | del(.[] | nulls)')
+nodes:
+  primary: {istiod: yes}
+  remote: {istiod: standby}
+mesh: {deny-rules: yes}
+END
+}
+
+standby_is_prepared() {
+	must "the trust domain is described in a file, with a standby" standby_file_write
+	expect 6 "apply asks to allow istiod's name in the remote" 'bob must sign approval.pem' \
+		reader_runs 'quorate apply -f quorate.yaml'
+	cp "$T/said" "$T/adopted"
+	check "and restarts no node for that" no_match 'new values' "$T/adopted"
+	must "that is approved" reader_runs 'quorate sign approval.pem --yes --identity bob
+		quorate submit approval.pem && rm approval.pem'
+	must "the configuration is saved" runbook 'standby.sh save'
+}
 
 # A key and its chain in $T/ACCOUNT, from that cluster's node.
 key_from() { # cluster account

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The seal key in a Secret: the first step of docs/tutorials/istio.md, and the
+# The seal key in a Secret: the first step of docs/how-to/install-by-hand.md, and the
 # commands of docs/how-to/seal-key.md.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2119 # network_new and peers_need get no option

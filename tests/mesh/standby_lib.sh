@@ -60,6 +60,26 @@ primary_fails() {
 	node_kill api-primary && wait_for 30 is_offline remote
 }
 
+# The test does the work of the Deployment's controller meanwhile.
+standby_starts() {
+	local script
+	on_call 'standby.sh start' &
+	script=$!
+	until in_remote get deployment istiod >/dev/null 2>&1 || ! kill -0 $script 2>/dev/null; do sleep 1; done
+	istiod_runs remote "$NET.112"
+	wait $script
+}
+standby_stops() {
+	local script
+	on_call 'standby.sh stop' &
+	script=$!
+	while in_remote get deployment istiod >/dev/null 2>&1; do
+		kill -0 $script 2>/dev/null || return
+		sleep 1
+	done
+	node_stop istiod-remote && in_remote delete pod istiod-0 --force && wait $script
+}
+
 standby_refuses() { # account
 	must "the root key is out of reach" mv "$T/reader/safe" "$T/locked-away"
 	expect 0 "the engineer revokes $1, and is told that the remote accepts it" 'remote: not yet' \
@@ -67,12 +87,15 @@ standby_refuses() { # account
 	cp "$T/said" "$T/report"
 	check "the report names the runbook" grep 'standby istiod.*primary-lost.md' "$T/report"
 	check "till does accept the stolen key" served "$1"
-	expect 1 "without the copy, the block stops" 'absent.json.* does not exist' on_call istiod=true s/mesh.json/absent.json/
+	must "the saved files are taken away" eval 'kubectl --context remote --namespace quorate-system get secret quorate-standby \
+		--output json | jq "del(.metadata.resourceVersion, .metadata.uid)" >"$T/saved-away" && kubectl --context remote delete -f "$T/saved-away"'
+	expect 1 "without them, the script stops" 'has no saved files' on_call 'standby.sh start'
+	must "they are back, but not on the engineer's machine" eval 'kubectl --context remote create -f "$T/saved-away" && rm -r "$T/reader/saved"'
 	expect 1 "before there is an istiod" NotFound in_remote get deployment istiod
-	must "the engineer starts the standby" on_call istiod=true
-	must "its pod runs" istiod_runs remote "$NET.112"
+	must "the engineer starts the standby" standby_starts
+	expect 1 "whose files are then not saved again" 'the standby runs' runbook 'standby.sh save'
 	expect 0 "the report says that the remote refuses $1" 'remote: by deny rule\.' \
-		on_call 'remote -n istio-system rollout'
+		on_call '# again'
 	check "the running till refuses the stolen key" wait_for 90 denied "$1"
 	expect 0 "its proxy lists the account" "/sa/$1\$" denied_by_till
 	check "and serves another key from the primary" served safe
@@ -82,11 +105,8 @@ standby_refuses() { # account
 }
 
 primary_takes_over() { # account that is revoked
-	must "the remote returns to the primary" wait_for 60 on_call 'diff <'
+	must "the remote returns to the primary" wait_for 60 standby_stops
 	expect 1 "the standby's Deployment is gone" NotFound in_remote get deployment istiod
-	must "its pod stops" node_stop istiod-remote
-	must "and is deleted" in_remote delete pod istiod-0 --force
-	must "the copy is removed" on_call istiod=false
 	check "the remote has no Istio objects left" prints_nothing in_remote get istio-io -A -o name
 	check "it has its webhook again" in_remote get validatingwebhookconfiguration istiod-default-validator
 	check "the primary's istiod configures till" wait_for 90 configures_till primary
@@ -106,19 +126,19 @@ primary_node_new() { # address
 	rm -rf "$T/pods/primary" "$T/kube/primary"
 	KUBE_OPTIONS+=("--etcd-prefix=/rebuilt-$1")
 	must "an empty cluster starts" cluster_new primary
-	must "it gets the chart" typed cluster=primary \
-		's/in primary remote/in primary/; s/cluster=primary/&,config.stop.wait_ms=0/; /kube-context remote/,$d'
+	expect 6 "apply installs the chart, and leaves the removed node's place to a command" \
+		'Node primary was removed .quorate issuer approve' runbook 'installs the chart'
 	must "its node runs, at a new address" chart_runs primary "$1"
 	must "is approved" typed_approval runbook 'approve primary'
 	must "and votes" wait_for 60 node_voter primary
 }
 
 primary_istiod_new() { # address
-	sed -i "s/${ADDR[istiod-primary]}/$1/" "$T/reader/istiod-remote.yaml"
-	must "it gets istiod" typed externalIstiod 's|istio/istiod|& --values istiod-primary.yaml|'
+	sed -i "s/${ADDR[istiod-primary]}/$1/" "$T/reader/saved/remote/istiod-remote.json"
+	must "it gets istiod" eval "TUTORIAL=$ROOT/docs/tutorials/primary-remote.md typed global.network=network1 \
+		's|istio/istiod|& --values saved/remote/istiod-primary.json|'"
 	must "which runs, at a new address" istiod_runs primary "$1"
 	must "it gets the mesh's configuration" runbook create-remote-secret
-	must "its node restarts" chart_restarts primary
 }
 
 # The tutorial's mesh, prepared as the runbook says.
@@ -161,8 +181,7 @@ END
 	must "and plain text" wait_for 30 fails_with 'reset by peer|Empty reply' plain_text
 	keep_trying &
 	trying=$!
-	must "istiod may have its name in the remote" typed_approval runbook 'profile set'
-	must "the configuration is saved" runbook 'helm get values'
+	standby_is_prepared
 }
 
 refused_throughout() {

@@ -210,6 +210,9 @@ backup:
       cpu: 50m
       memory: 64Mi
 
+# Under GitOps, `quorate apply` sets this, and sees by it that the other values have arrived.
+valuesDigest: ""
+
 # Standard pod settings.  All but podAnnotations also apply to the backup job.
 podLabels: {}
 podAnnotations: {}

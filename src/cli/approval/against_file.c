@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "cli/change/change.h"
+#include "cli/domain/directory.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 
@@ -39,8 +41,8 @@ enum code against_file_compare(struct differences *d,
 		    "%s cannot vouch for it",
 		    f->path);
 	rc = checks_copy_trust(&after, s, &k, e);
-	for (size_t i = 0; rc == E_OK && i < k.n; i++)
-		rc = ca_replay_suppose(after, &k.commands[i], e);
+	if (rc == E_OK)
+		rc = ca_replay_suppose_all(after, k.commands, k.n, e);
 	if (rc == E_OK)
 		rc = differences_find(d, f, after, reading, e);
 	ca_replay_close(after);
@@ -133,16 +135,67 @@ static enum code check_keys_known(const struct domain_file *f, struct err *e)
 			 f->path);
 }
 
-static bool trusts_other_cas(const struct ca_view *v)
+bool against_file_is_full(const struct request *r)
 {
-	for (size_t i = 0; i < v->bundles_n; i++)
-		if (v->bundles[i].certs_n > 0)
-			return true;
-	return false;
+	return request_envelope(r)->commands_n + SESSION_COMMANDS >
+	       (r->v->level >= CA_LEVEL_1_2 ? CA_LONG_BATCH_MAX : CA_BATCH_MAX);
 }
 
-static void add_verdict(struct buf *out, const struct domain_file *f,
-    const struct differences *d, const struct ca_view *v)
+/* The next request may add the rest, or a migration the profile istiod. */
+static enum code may_lack(const struct domain_file *f, const struct request *r,
+    struct session *s, bool *may, struct err *e)
+{
+	struct differences d = {0};
+	enum code rc = E_OK;
+
+	if (!against_file_is_full(r))
+		rc = against_file_compare(&d, f, r, s, WANTED_BESIDE_OLD_CA, e);
+	*may = json_array_size(d.absent) == 0;
+	differences_free(&d);
+	return rc;
+}
+
+static enum code check_differences(const struct domain_file *f,
+    const struct request *r, struct session *s, const struct differences *d,
+    struct err *e)
+{
+	bool fine = true;
+	enum code rc =
+	    json_array_size(d->absent) > 0 ? may_lack(f, r, s, &fine, e) : E_OK;
+	FILE *below;
+
+	if (rc != E_OK ||
+	    (fine &&
+		json_array_size(d->changed) + json_array_size(d->drift) == 0))
+		return rc;
+	below = output_later(s->err);
+	print_list(below,
+	    "To match the file, this would have to be added:", d->absent);
+	print_list(
+	    below, "To match the file, this would have to change:", d->changed);
+	print_list(below, "These differences would remain:", d->drift);
+	return err_set(e, E_DENIED,
+	    "after it, %s would not match your %s; check that you and %s have "
+	    "the same version of that file",
+	    f->trust_domain, f->path, r->requester);
+}
+
+static enum code check_unlisted(const struct domain_file *f, struct session *s,
+    const struct differences *d, struct err *e)
+{
+	if (json_array_size(d->unlisted) == 0 ||
+	    cli_flag(s->args, "--accept-unlisted"))
+		return E_OK;
+	print_list(
+	    output_later(s->err), "No such file can list these:", d->unlisted);
+	return err_set(e, E_DENIED,
+	    "%s has credentials or CAs that %s cannot vouch for; if you know "
+	    "them all, add --accept-unlisted",
+	    f->trust_domain, f->path);
+}
+
+static void add_verdict(
+    struct buf *out, const struct domain_file *f, const struct differences *d)
 {
 	if (json_array_size(d->absent) == 0)
 		buf_printf(out, "After this request, %s matches %s, and has",
@@ -150,39 +203,25 @@ static void add_verdict(struct buf *out, const struct domain_file *f,
 	else
 		buf_printf(out,
 		    "After this request, %s lacks %zu of the objects in %s, "
-		    "and has",
+		    "which a later one adds, and has",
 		    f->trust_domain, json_array_size(d->absent), f->path);
-	buf_add_str(out, " no other operator, node, cluster or profile.\n");
-	if (trusts_other_cas(v))
-		buf_add_str(out, "It also trusts CAs that no such file "
-				 "describes; see quorate federate list.\n");
+	buf_add_str(out, " no other operator, node, cluster or profile.\n"
+			 "Your signature does not cover the sections install, "
+			 "mesh and monitoring.\n");
 }
 
-enum code against_file_judge(const struct domain_file *f,
-    const struct request *r, struct session *s, struct buf *verdict,
-    struct err *e)
+enum code against_file_judge(struct domain_file *f, const struct request *r,
+    struct session *s, struct buf *verdict, struct err *e)
 {
 	struct differences d = {0};
 	enum code rc = check_keys_known(f, e);
 
-	if (rc == E_OK)
-		rc = against_file_compare(&d, f, r, s, WANTED_ADDED, e);
-	if (rc == E_OK &&
-	    json_array_size(d.changed) + json_array_size(d.drift) > 0) {
-		FILE *below = output_later(s->err);
-
-		print_list(below,
-		    "To match the file, this would have to change:", d.changed);
-		print_list(below, "These differences would remain:", d.drift);
-		rc = err_set(e, E_DENIED,
-		    "after it, %s would not match your %s; check that you and "
-		    "%s have the same version of that file",
-		    f->trust_domain, f->path, r->requester);
-	}
-	if (rc == E_OK)
-		rc = against_file_check_nodes(f, r, s->args, e);
-	if (rc == E_OK)
-		add_verdict(verdict, f, &d, r->v);
+	if (rc == E_OK && (rc = domain_read_backup_key(f, e)) == E_OK &&
+	    (rc = against_file_compare(&d, f, r, s, WANTED_ADDED, e)) == E_OK &&
+	    (rc = check_differences(f, r, s, &d, e)) == E_OK &&
+	    (rc = against_file_check_nodes(f, r, s->args, e)) == E_OK &&
+	    (rc = check_unlisted(f, s, &d, e)) == E_OK)
+		add_verdict(verdict, f, &d);
 	differences_free(&d);
 	return rc == E_OK ? rc : err_wrap(e, rc, "the request was not signed");
 }

@@ -17,10 +17,12 @@ enum code against_file_check_nodes(const struct domain_file *f,
     const struct request *r, const struct cli_args *a,
     struct err *e) MUST_CHECK;
 
-/* Both, for a signer.  E_DENIED, after a list on a->err, if anything but an
- * absent object differs.  Otherwise it appends sentences to `verdict`. */
-enum code against_file_judge(const struct domain_file *f,
-    const struct request *r, struct session *s, struct buf *verdict,
-    struct err *e) MUST_CHECK;
+/* Has it no room for another node?  The next request then has the rest. */
+bool against_file_is_full(const struct request *r);
+
+/* Both, for a signer.  E_DENIED, after a list on a->err, if anything differs.
+ * Otherwise it appends a sentence to `verdict`. */
+enum code against_file_judge(struct domain_file *f, const struct request *r,
+    struct session *s, struct buf *verdict, struct err *e) MUST_CHECK;
 
 #endif

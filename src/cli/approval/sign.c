@@ -226,7 +226,7 @@ static enum code show_and_sign(struct cli_args *a, struct request *r,
 	return yes ? rc : tell_signed(a, r, word, false, e);
 }
 
-static enum code check_against(struct cli_args *a, const struct domain_file *f,
+static enum code check_against(struct cli_args *a, struct domain_file *f,
     const struct request *r, struct err *e)
 {
 	struct buf verdict = {0};
@@ -239,8 +239,7 @@ static enum code check_against(struct cli_args *a, const struct domain_file *f,
 }
 
 /* f: the signer's quorate.yaml, or NULL. */
-static enum code sign(
-    struct cli_args *a, const struct domain_file *f, struct err *e)
+static enum code sign(struct cli_args *a, struct domain_file *f, struct err *e)
 {
 	const char *path = a->operands[0];
 	bool yes = cli_flag(a, "--yes");
@@ -306,6 +305,10 @@ const struct cli_command cli_sign[] = {
 		"refuse unless the trust domain will match your copy of "
 		"quorate.yaml",
 		CLI_TARGET},
+	    {"--accept-unlisted", NULL,
+		"with -f, accept the clients with a secret and the other CAs, "
+		"which that file cannot list",
+		CLI_PLAIN},
 	    DOMAIN_CONTEXT_OPTION, {0}},
 	.page = "docs/how-to/multi-signature-approval.md",
 	.examples =

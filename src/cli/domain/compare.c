@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/apply/key_place.h"
 #include "ca/model/words.h"
 
 struct comparing {
@@ -31,6 +32,7 @@ void differences_free(struct differences *d)
 	json_decref(d->absent);
 	json_decref(d->changed);
 	json_decref(d->drift);
+	json_decref(d->unlisted);
 	*d = (struct differences){0};
 }
 
@@ -71,25 +73,54 @@ static void compare_anchor(struct comparing *c)
 		    ca_anchor_word(u->anchor), wanted);
 }
 
-/* ---- Operators ---- */
-
-static const struct ca_operator *live_operator(
-    const struct ca_view *v, const char *name)
+static void compare_crl_urls(struct comparing *c)
 {
-	for (size_t i = 0; i < v->operators_n; i++)
-		if (!v->operators[i].removed &&
-		    span_eq_str(v->operators[i].name, name))
-			return &v->operators[i];
-	return NULL;
+	const struct yaml_value *urls = c->f->root.crl_urls;
+	bool same = true;
+
+	for (size_t i = 0; urls != NULL && i < urls->n; i++) {
+		const char *url = urls->items[i].value->trimmed;
+
+		same &= i + 1 < c->v->upstream.certs_n &&
+			span_eq_str(c->v->upstream.urls[i],
+			    strcmp(url, "default") == 0 ? "" : url);
+	}
+	if (!same)
+		say(c, c->d->drift,
+		    "Nodes do not fetch CRLs from root.crl-urls (quorate root "
+		    "renew --crl-url URL changes that)");
 }
+
+static void compare_root_key(struct comparing *c)
+{
+	const char *type = c->f->root.key, *uri = c->f->root.key_uri;
+	struct buf spki = {0};
+	char word[WORDS_MAX];
+	uint32_t kind;
+
+	c->failed |= pki_cert_spki(&spki, c->v->root_cert, NULL) != E_OK;
+	kind = ca_key_kind(buf_span(&spki));
+	if (type != NULL && words_bit(key_words, span_str(type)) != kind)
+		say(c, c->d->drift,
+		    "The root key is of type %s, unlike in the file (quorate "
+		    "root rotate changes that)",
+		    words_text(key_words, kind, word));
+	if (uri != NULL &&
+	    ca_key_place_declared(c->v, buf_span(&spki)) == PLACE_FILE)
+		say(c, c->d->drift,
+		    "The root key is a file, although root.key-uri is set "
+		    "(quorate root rotate changes that)");
+	buf_free(&spki);
+}
+
+/* ---- Operators ---- */
 
 static void compare_operator(
     struct comparing *c, const struct domain_operator *o)
 {
-	const struct ca_operator *named = live_operator(c->v, o->name);
+	const struct ca_operator *named = wanted_live_operator(c->v, o->name);
 	const struct ca_operator *keyed =
 	    ca_view_operator(c->v, buf_span(&o->spki));
-	bool other_key = named != NULL && o->spki.len > 0 && keyed != named;
 	char roles[WORDS_MAX];
 
 	if (keyed != NULL && keyed != named)
@@ -97,14 +128,14 @@ static void compare_operator(
 		    keyed->removed ? "was removed, as that of"
 				   : "is registered for",
 		    SPAN_ARG(keyed->name));
-	else if (named == NULL || (other_key && o == &c->f->backup.op))
+	else if (named == NULL)
 		say(c, c->d->absent, "Operator %s is new, with the role %s",
 		    o->name, words_text(role_words, o->roles, roles));
-	else if (other_key)
+	else if (keyed != named && (o->spki.len > 0 || o == &c->f->backup.op))
 		say(c, c->d->drift,
-		    "Operator %s has another key (quorate operator add "
-		    "replaces it)",
-		    o->name);
+		    "Operator %s has another key (after quorate operator "
+		    "remove %s, apply adds the new one)",
+		    o->name, o->name);
 	else if (named->roles != o->roles)
 		say(c, c->d->drift,
 		    "Operator %s has the role %s (quorate operator add changes "
@@ -124,8 +155,8 @@ static void compare_operators(struct comparing *c)
 		const struct domain_operator *listed =
 		    domain_operator(c->f, o->name);
 
-		if (!o->removed &&
-		    (listed == NULL || live_operator(c->v, listed->name) != o))
+		if (!o->removed && (listed == NULL || wanted_live_operator(c->v,
+							  listed->name) != o))
 			say(c, c->d->drift,
 			    "Operator %.*s is not in the file (quorate "
 			    "operator remove %.*s)",
@@ -263,21 +294,49 @@ static enum code compare_settings(struct comparing *c, struct ca_replay *trust,
 	return rc;
 }
 
+/* ---- What no file can describe ---- */
+
+static void list_unlisted(struct comparing *c)
+{
+	for (size_t i = 0; i < c->v->profiles_n; i++) {
+		const struct ca_profile *p = &c->v->profiles[i];
+
+		for (size_t k = 0; k < p->clients_n; k++)
+			if (p->clients[k].via != CA_VIA_KEY)
+				say(c, c->d->unlisted,
+				    "Profile %.*s admits the client %.*s by a "
+				    "secret (quorate profile list)",
+				    SPAN_ARG(p->name),
+				    SPAN_ARG(p->clients[k].name));
+	}
+	for (size_t i = 0; i < c->v->bundles_n; i++)
+		if (c->v->bundles[i].certs_n > 0)
+			say(c, c->d->unlisted,
+			    "Other CAs are trusted for %.*s (quorate federate "
+			    "list)",
+			    SPAN_ARG(c->v->bundles[i].trust_domain));
+}
+
 enum code differences_find(struct differences *d, const struct domain_file *f,
     struct ca_replay *trust, enum wanted_reading reading, struct err *e)
 {
 	struct comparing c = {.d = d, .f = f};
 	enum code rc = ca_replay_view(trust, &c.v, e);
 
-	*d = (struct differences){json_array(), json_array(), json_array()};
+	*d = (struct differences){
+	    json_array(), json_array(), json_array(), json_array()};
 	if (rc != E_OK || (rc = domain_check_is(f, c.v, e)) != E_OK)
 		return rc;
 	compare_anchor(&c);
+	compare_crl_urls(&c);
+	compare_root_key(&c);
 	compare_nodes(&c);
 	compare_operators(&c);
+	list_unlisted(&c);
 	rc = compare_settings(&c, trust, reading, e);
-	return rc == E_OK && (c.failed || d->absent == NULL ||
-				 d->changed == NULL || d->drift == NULL)
+	return rc == E_OK &&
+		       (c.failed || d->absent == NULL || d->changed == NULL ||
+			   d->drift == NULL || d->unlisted == NULL)
 		   ? err_nomem(e)
 		   : rc;
 }

@@ -15,6 +15,7 @@
 #include "cli/term/output.h"
 #include "datadir/pending.h"
 #include "datadir/stage.h"
+#include "json/json.h"
 
 /* ---- Public keys ---- */
 
@@ -52,6 +53,41 @@ enum code domain_read_keys(
 
 	for (size_t i = 0; rc == E_OK && i < f->operators_n; i++)
 		rc = read_key(f, a, &f->operators[i], e);
+	return rc;
+}
+
+static enum code backup_spki(
+    const json_t *secret, struct buf *spki, struct err *e)
+{
+	struct buf pem = {0}, der = {0};
+	enum code rc = json_base64_take(
+	    json_object_get(secret, "data"), "operator.pem", &pem, e);
+
+	if (rc == E_OK)
+		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e);
+	if (rc == E_OK)
+		rc = pki_cert_spki(spki, buf_span(&der), e);
+	buf_free(&pem);
+	buf_free(&der);
+	return rc == E_OK ? rc
+			  : err_wrap(e, rc, "Secret " DOMAIN_BACKUP_SECRET);
+}
+
+enum code domain_read_backup_key(struct domain_file *f, struct err *e)
+{
+	struct kubectl k = {.ns = DOMAIN_NAMESPACE};
+	json_t *secret = NULL;
+	enum code rc;
+
+	if (f->backup.node == NULL)
+		return E_OK;
+	k.context = domain_node(f, span_str(f->backup.node))->context;
+	rc = kubectl_get(&k, "secret", DOMAIN_BACKUP_SECRET, &secret, e);
+	if (rc == E_OK)
+		rc = backup_spki(secret, &f->backup.op.spki, e);
+	else if (rc == E_NOTFOUND)
+		rc = E_OK;
+	json_decref(secret);
 	return rc;
 }
 
@@ -204,8 +240,11 @@ static enum code write_rest(
 	if (rc == E_OK)
 		rc = datadir_put(
 		    dir, OPERATOR_SERVERS_SEEN, span_str(line), 0644, e);
-	return rc == E_OK ? datadir_put(dir, "root.pem", root_pem, 0644, e)
-			  : rc;
+	if (rc == E_OK)
+		rc = datadir_put(dir, "root.pem", root_pem, 0644, e);
+	return rc == E_OK && datadir_has(dir, DATADIR_PENDING)
+		   ? datadir_drop(dir, DATADIR_PENDING, e)
+		   : rc;
 }
 
 enum code directory_complete(const struct domain_file *f,

@@ -12,6 +12,9 @@
 /* Sets the spki of each operator whose key file exists. */
 enum code domain_read_keys(
     struct domain_file *f, const struct cli_args *a, struct err *e) MUST_CHECK;
+/* The same for the backup job's auditor, if its Secret exists. */
+enum code domain_read_backup_key(
+    struct domain_file *f, struct err *e) MUST_CHECK;
 enum code domain_key_path(const struct domain_file *f,
     const struct domain_operator *o, char out[PATH_MAX],
     struct err *e) MUST_CHECK;

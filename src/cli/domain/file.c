@@ -295,16 +295,23 @@ static enum code read_mesh(
 	return fields_take(v, fields, &r->line, e);
 }
 
+/* A whole Kubernetes quantity, of a size that a volume can have. */
+static bool is_quantity(const char *text)
+{
+	const char *unit = text + strspn(text, "0123456789");
+
+	return text[0] >= '1' && text[0] <= '9' && unit[0] != '\0' &&
+	       strchr("MGT", unit[0]) != NULL &&
+	       (unit[1] == '\0' || strcmp(unit + 1, "i") == 0);
+}
+
 static enum code check_claim(const struct domain_file *f, struct err *e)
 {
-	uint64_t bytes;
-
 	if ((f->backup.claim == NULL) == (f->backup.size == NULL))
 		return err_set(e, E_INVAL,
 		    "a backup needs either size, such as 10Gi, for a new "
 		    "PersistentVolumeClaim, or claim, the name of yours");
-	if (f->backup.size != NULL &&
-	    (!size_read(span_str(f->backup.size), &bytes) || bytes == 0))
+	if (f->backup.size != NULL && !is_quantity(f->backup.size))
 		return err_set(e, E_INVAL, "size: expected one such as 10Gi");
 	if (f->backup.claim != NULL &&
 	    !name_is_object(span_str(f->backup.claim)))
@@ -389,12 +396,24 @@ static enum code read_top(struct reading *r, struct err *e)
 	return rc;
 }
 
+static bool has_line(struct span text, const char *start)
+{
+	struct span line;
+
+	while (span_line(&text, &line))
+		if (span_skip(&line, start))
+			return true;
+	return false;
+}
+
+/* A file with a syntax error is of the kind that it looks like. */
 bool domain_file_is(struct span text)
 {
 	struct yaml_tree t;
-	bool is = yaml_tree_read(&t, text, NULL) == E_OK &&
-		  (line_of(t.top, "trust-domain") != 0 ||
-		      line_of(t.top, "nodes") != 0);
+	bool is = yaml_tree_read(&t, text, NULL) == E_OK
+		      ? line_of(t.top, "trust-domain") != 0 ||
+			    line_of(t.top, "nodes") != 0
+		      : has_line(text, "trust-domain:");
 
 	yaml_tree_free(&t);
 	return is;
@@ -406,8 +425,10 @@ enum code domain_file_parse(
 	struct reading r = {.f = calloc(1, sizeof(**out)), .line = 1};
 	enum code rc;
 
-	if ((*out = r.f) == NULL || !buf_add_span(&r.f->text, text))
-		return err_nomem(e);
+	if ((*out = r.f) == NULL || !buf_add_span(&r.f->text, text)) {
+		(void)err_nomem(e);
+		return E_NOMEM;
+	}
 	r.f->path = path;
 	if ((rc = yaml_tree_read(&r.f->tree, text, e)) != E_OK)
 		r.line = r.f->tree.line;
@@ -435,6 +456,19 @@ static enum code take_contexts(
 	return E_OK;
 }
 
+static enum code check_contexts(const struct domain_file *f, struct err *e)
+{
+	DOMAIN_EACH_NODE(f, n)
+		for (const struct domain_node *o = f->nodes; o < n; o++)
+			if (n->in_chart && o->in_chart &&
+			    strcmp(n->context, o->context) == 0)
+				return err_set(e, E_INVAL,
+				    "the nodes %s and %s both have the context "
+				    "%s; each needs its own cluster",
+				    o->name, n->name, n->context);
+	return E_OK;
+}
+
 enum code domain_file_read(
     struct domain_file **out, const struct cli_args *a, struct err *e)
 {
@@ -448,7 +482,9 @@ enum code domain_file_read(
 	if (rc == E_OK)
 		rc = domain_file_parse(out, path, buf_span(&text), e);
 	buf_free(&text);
-	return rc == E_OK ? take_contexts(*out, a, e) : rc;
+	if (rc == E_OK)
+		rc = take_contexts(*out, a, e);
+	return rc == E_OK ? check_contexts(*out, e) : rc;
 }
 
 void domain_file_free(struct domain_file *f)

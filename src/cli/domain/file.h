@@ -15,6 +15,7 @@
 #define DOMAIN_NAMESPACE "quorate-system"
 #define DOMAIN_RELEASE "quorate"
 #define DOMAIN_BACKUP "backup" /* the operator of the backup job */
+#define DOMAIN_BACKUP_SECRET "quorate-backup"
 
 #define DOMAIN_CONTEXT_OPTION                                                  \
 	{                                                                      \

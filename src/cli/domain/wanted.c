@@ -75,6 +75,21 @@ static struct ca_profile base_profile(
 	return p;
 }
 
+/* A cluster that the file does not install keeps its istiod. */
+static void list_istiods(const struct domain_file *f, struct ca_profile *p)
+{
+	const struct ca_profile had = *p;
+
+	p->clusters_n = 0;
+	DOMAIN_EACH_NODE(f, n)
+		if (n->istiod != ISTIOD_ELSEWHERE)
+			p->clusters[p->clusters_n++] = span_str(n->name);
+	for (size_t i = 0; i < had.clusters_n; i++)
+		if (domain_node(f, had.clusters[i]) == NULL &&
+		    p->clusters_n < CA_LIST_MAX)
+			p->clusters[p->clusters_n++] = had.clusters[i];
+}
+
 static void add_istiod(struct wanted *w)
 {
 	struct ca_view *b = &w->base;
@@ -89,10 +104,7 @@ static void add_istiod(struct wanted *w)
 		p->accounts[p->accounts_n++] = span_str(ISTIO_NS "/istiod");
 	if (p->dns_n == 0)
 		p->dns[p->dns_n++] = span_str("istiod." ISTIO_NS ".svc");
-	p->clusters_n = 0;
-	DOMAIN_EACH_NODE(w->f, n)
-		if (n->istiod != ISTIOD_ELSEWHERE)
-			p->clusters[p->clusters_n++] = span_str(n->name);
+	list_istiods(w->f, p);
 }
 
 static enum code make_base(struct wanted *w, struct err *e)
@@ -140,21 +152,22 @@ static struct ca_admin *imply(
 	return &it->command;
 }
 
-static bool has_name(const struct ca_view *v, const char *name)
+const struct ca_operator *wanted_live_operator(
+    const struct ca_view *v, const char *name)
 {
 	for (size_t i = 0; i < v->operators_n; i++)
 		if (!v->operators[i].removed &&
 		    span_eq_str(v->operators[i].name, name))
-			return true;
-	return false;
+			return &v->operators[i];
+	return NULL;
 }
 
-/* A key that was removed stays out, and no person's key is replaced. */
+/* A key that was removed stays out, and no key is replaced. */
 static void imply_operator(struct wanted *w, const struct domain_operator *o)
 {
 	if (o->spki.len > 0 &&
 	    ca_view_operator(w->now, buf_span(&o->spki)) == NULL &&
-	    (o == &w->f->backup.op || !has_name(w->now, o->name)))
+	    wanted_live_operator(w->now, o->name) == NULL)
 		imply(w, CA_ADMIN_SET_OPERATOR, o->line)->u.set_operator =
 		    (struct ca_operator){.name = span_str(o->name),
 			.spki = buf_span(&o->spki),
@@ -205,8 +218,10 @@ static enum code read_settings(struct wanted **out, const struct domain_file *f,
 	struct wanted *w = *out = calloc(1, sizeof(*w));
 	enum code rc = E_OK;
 
-	if (w == NULL)
-		return err_nomem(e);
+	if (w == NULL) {
+		(void)err_nomem(e);
+		return E_NOMEM;
+	}
 	w->f = f;
 	w->reading = reading;
 	w->declared.path = f->path;

@@ -27,6 +27,10 @@ bool wanted_names(
     const struct wanted *w, enum ca_admin_kind kind, struct span name);
 void wanted_free(struct wanted *w); /* NULL is fine */
 
+/* The operator of that name who is not removed, or NULL. */
+const struct ca_operator *wanted_live_operator(
+    const struct ca_view *v, const char *name);
+
 /* The policy of a new trust domain; it borrows from *keep.  This also finds the
  * mistakes in the file's settings that need no trust domain to show. */
 enum code wanted_first_policy(struct wanted **keep, const struct domain_file *f,

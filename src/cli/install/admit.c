@@ -73,13 +73,10 @@ static bool is_within(const json_t *some, const json_t *all)
 static bool leads_to_file(const struct admission *m, const struct request *r,
     const struct differences *after)
 {
-	bool full =
-	    request_envelope(r)->commands_n + SESSION_COMMANDS >
-	    (r->v->level >= CA_LEVEL_1_2 ? CA_LONG_BATCH_MAX : CA_BATCH_MAX);
-
 	return is_within(after->drift, m->now.drift) &&
 	       (pending(after) == 0 ||
-		   (full && is_within(after->changed, m->now.changed)));
+		   (against_file_is_full(r) &&
+		       is_within(after->changed, m->now.changed)));
 }
 
 /* *why stays NULL if the request is still of use. */

@@ -3,26 +3,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/domain/directory.h"
 #include "cli/install/install.h"
-#include "cli/install/objects.h"
-#include "json/json.h"
-
-static enum code read_spki(
-    const json_t *secret, struct buf *spki, struct err *e)
-{
-	struct buf pem = {0}, der = {0};
-	enum code rc = json_base64_take(
-	    json_object_get(secret, "data"), "operator.pem", &pem, e);
-
-	if (rc == E_OK)
-		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e);
-	if (rc == E_OK)
-		rc = pki_cert_spki(spki, buf_span(&der), e);
-	buf_free(&pem);
-	buf_free(&der);
-	return rc == E_OK ? rc
-			  : err_wrap(e, rc, "Secret " OBJECTS_BACKUP_SECRET);
-}
 
 static enum code put_secret(struct install *in, const struct kubectl *k,
     struct span key, struct span cert, struct err *e)
@@ -32,7 +14,7 @@ static enum code put_secret(struct install *in, const struct kubectl *k,
 	    key.p, key.len, "operator.pem", cert.p, cert.len, "root.pem",
 	    root.p, root.len, "trust-domain", in->f->trust_domain);
 	enum code rc = files != NULL ? kubectl_put_secret(
-					   k, OBJECTS_BACKUP_SECRET, files, e)
+					   k, DOMAIN_BACKUP_SECRET, files, e)
 				     : err_nomem(e);
 
 	json_decref(files);
@@ -59,26 +41,23 @@ static enum code create(struct install *in, const struct kubectl *k,
 	return rc;
 }
 
+/* While another key has the name, the comparison reports that. */
 enum code install_backup_key(struct install *in, struct err *e)
 {
 	struct domain_file *f = in->f;
 	struct kubectl k = {.ns = DOMAIN_NAMESPACE};
-	json_t *secret = NULL;
-	enum code rc;
+	const struct ca_view *v;
+	enum code rc = domain_read_backup_key(f, e);
 
-	if (f->backup.node == NULL)
-		return E_OK;
+	if (rc != E_OK || f->backup.node == NULL || f->backup.op.spki.len > 0 ||
+	    (rc = session_seen(in->s, &v, e)) != E_OK ||
+	    wanted_live_operator(v, DOMAIN_BACKUP) != NULL)
+		return rc;
 	k.context = domain_node(f, span_str(f->backup.node))->context;
-	rc = kubectl_get(&k, "secret", OBJECTS_BACKUP_SECRET, &secret, e);
-	if (rc == E_OK)
-		rc = read_spki(secret, &f->backup.op.spki, e);
-	else if (rc == E_NOTFOUND)
-		rc = install_do(in,
-			 "%s: create the backup job's auditor, "
-			 "Secret " OBJECTS_BACKUP_SECRET,
-			 f->backup.node)
-			 ? create(in, &k, &f->backup.op.spki, e)
-			 : E_OK;
-	json_decref(secret);
-	return rc;
+	return install_do(in,
+		   "%s: create the backup job's auditor, "
+		   "Secret " DOMAIN_BACKUP_SECRET,
+		   f->backup.node)
+		   ? create(in, &k, &f->backup.op.spki, e)
+		   : E_OK;
 }

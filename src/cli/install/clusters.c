@@ -22,6 +22,24 @@
 
 /* ---- What the chart needs ---- */
 
+/* Whether a claim can grow depends on its storage class. */
+static enum code compare_size(
+    struct install *in, const struct site *s, const char *name, struct err *e)
+{
+	const char *const words[] = {"persistentvolumeclaim", name,
+	    "--output=jsonpath={.spec.resources.requests.storage}", NULL};
+	struct buf size = {0};
+	enum code rc = kubectl_read(&s->kubectl, words, &size, e);
+
+	if (rc == E_OK && !span_eq_str(buf_span(&size), in->f->backup.size))
+		install_say(in, STEP_ASK,
+		    "resize the PersistentVolumeClaim %s in %s, or set "
+		    "backup.size to its %.*s",
+		    name, s->n->name, SPAN_ARG(size));
+	buf_free(&size);
+	return rc;
+}
+
 static enum code create_missing(
     struct install *in, struct site *s, json_t *object, struct err *e)
 {
@@ -35,7 +53,9 @@ static enum code create_missing(
 	enum code rc = site_has(&k, kind, name, &is, e);
 
 	if (rc != E_OK || is)
-		return rc;
+		return rc == E_OK && strcmp(kind, "PersistentVolumeClaim") == 0
+			   ? compare_size(in, s, name, e)
+			   : rc;
 	/* The migration creates istiod's Secret when the mesh is ready. */
 	if (strcmp(kind, "Secret") == 0 &&
 	    ((rc = site_read_mesh(s, e)) != E_OK || site_has_old_ca(s)))
@@ -212,6 +232,8 @@ static enum code run_helm(struct install *in, struct site *s, struct err *e)
 			"--values", values),
 		    e);
 	kubectl_process_free(&p);
+	for (char *at; rc != E_OK && (at = strchr(e->text, '\n')) != NULL;)
+		*at = ' ';
 	return rc == E_OK ? site_open(in, s, e)
 			  : err_wrap(e, rc, "cluster %s", s->n->name);
 }
@@ -283,6 +305,7 @@ static enum code wait_for_turn(
 		terminal_waits("a node that restarts");
 		(void)sleep(1);
 	}
+	in->halted |= rc == E_OK && !*may && in->s != NULL;
 	if (rc == E_OK && !*may)
 		install_say(in, STEP_ASK,
 		    "new values restart the node in %s, so %s%s must be back "
@@ -325,13 +348,54 @@ static bool serves_standby(const struct site *s)
 	       s->node.config.kubernetes_istiod;
 }
 
+/* A value that the release omits has the chart's default. */
+static bool has_values(const json_t *release, json_t *values)
+{
+	json_t *all =
+	    yaml_json(install_deployed("helm/quorate/", "values.yaml"));
+	json_t *config = json_object_get(release, "config");
+	bool has = json_object_update_recursive(all, config) == 0 &&
+		   objects_contain(all, values);
+
+	json_decref(all);
+	return has;
+}
+
+static bool is_enabled(const json_t *values, const char *part)
+{
+	return json_is_true(
+	    json_object_get(json_object_get(values, part), "enabled"));
+}
+
+/* Nothing else would notice that backups or alerts have been deleted. */
+static enum code has_parts(
+    const struct site *s, const json_t *values, bool *has, struct err *e)
+{
+	static const char *const parts[][3] = {
+	    {"backup", "cronjob", DOMAIN_RELEASE "-backup"},
+	    {"prometheusRule", "prometheusrule", DOMAIN_RELEASE},
+	    {"serviceMonitor", "servicemonitor", DOMAIN_RELEASE}};
+	enum code rc = E_OK;
+
+	*has = true;
+	for (size_t i = 0;
+	     rc == E_OK && *has && i < sizeof(parts) / sizeof(*parts); i++)
+		if (is_enabled(values, parts[i][0]))
+			rc = site_has(
+			    &s->kubectl, parts[i][1], parts[i][2], has, e);
+	return rc;
+}
+
 static enum code install_chart(
     struct install *in, struct site *s, json_t *values, struct err *e)
 {
 	json_t *release = NULL;
 	enum code rc = await_release(in, s, &release, e);
 	const char *state = state_of(release);
+	bool whole = false;
 
+	if (rc == E_OK && s->has_chart)
+		rc = has_parts(s, values, &whole, e);
 	if (rc != E_OK) {
 		(void)err_wrap(e, rc, "cluster %s", s->n->name);
 	} else if (is_pending(release)) {
@@ -349,8 +413,7 @@ static enum code install_chart(
 		in->halted = true;
 	} else if (strcmp(state, "deployed") == 0 && s->has_chart &&
 		   (serves_standby(s) ||
-		       objects_contain(
-			   json_object_get(release, "config"), values))) {
+		       (whole && has_values(release, values)))) {
 		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
 	} else {
 		rc = upgrade(in, s, e);
@@ -361,12 +424,33 @@ static enum code install_chart(
 
 /* ---- The step ---- */
 
-static enum code await_sync(struct install *in, struct site *s, struct err *e)
+static enum code is_synced(
+    const struct site *s, const json_t *values, bool *is, struct err *e)
+{
+	const char *const words[] = {"statefulset", DOMAIN_RELEASE,
+	    "--output=jsonpath={.metadata.annotations.quorate\\.io/"
+	    "values-digest}",
+	    NULL};
+	struct buf digest = {0};
+	enum code rc = kubectl_read(&s->kubectl, words, &digest, e);
+
+	*is = span_eq_str(
+	    buf_span(&digest), output_string(values, "valuesDigest"));
+	buf_free(&digest);
+	return rc;
+}
+
+static enum code await_sync(
+    struct install *in, struct site *s, const json_t *values, struct err *e)
 {
 	char base[PATH_MAX];
+	bool synced = false;
 	enum code rc = install_rendered(in, s->n->name, "base", base, e);
 
-	if (s->has_chart) {
+	if (rc != E_OK ||
+	    (s->has_chart && (rc = is_synced(s, values, &synced, e)) != E_OK))
+		return rc;
+	if (synced) {
 		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
 		return rc;
 	}
@@ -378,7 +462,7 @@ static enum code await_sync(struct install *in, struct site *s, struct err *e)
 		? ""
 		: " and rendered/chart with values/quorate.yaml",
 	    s->n->name);
-	in->halted = true;
+	in->halted = !s->has_chart || !in->founded;
 	return rc;
 }
 
@@ -390,7 +474,8 @@ static enum code prepare(struct install *in, struct site *s, struct err *e)
 
 	in->halted = false;
 	if (rc == E_OK)
-		rc = gitops ? await_sync(in, s, e) : create_base(in, s, e);
+		rc = gitops ? await_sync(in, s, values, e)
+			    : create_base(in, s, e);
 	if (rc == E_OK && !in->halted)
 		rc = give_seal_key(in, s, values, e);
 	if (rc == E_OK && !in->halted && !gitops)
@@ -400,22 +485,54 @@ static enum code prepare(struct install *in, struct site *s, struct err *e)
 	return rc;
 }
 
+static bool is_admitted(struct install *in, const struct site *s)
+{
+	const struct ca_view *v;
+
+	if (in->s == NULL)
+		return in->founded;
+	return session_seen(in->s, &v, NULL) == E_OK &&
+	       domain_member(v, s->n->name) != NULL;
+}
+
 /* The address enters the log, so a node needs one before it is admitted. */
 static void await_address(struct install *in, struct site *s)
 {
 	uint64_t until = clock_mono_ms() + INSTALL_PATIENCE_S * 1000ULL;
 	struct err why = {0};
 	char host[256];
+	enum code rc;
 
-	while (kube_node_host(&s->node, host, &why) != E_OK) {
-		if (in->dry || clock_mono_ms() > until) {
-			install_say(in, STEP_ASK, "%s", why.text);
-			in->halted = true;
-			break;
-		}
+	while ((rc = kube_node_host(&s->node, host, &why)) != E_OK &&
+	       !in->dry && clock_mono_ms() < until) {
 		terminal_waits("a load balancer");
 		(void)sleep(1);
 	}
+	if (rc != E_OK || kube_node_check_host(&s->node, &why) != E_OK) {
+		install_say(in, STEP_ASK, "%s (nodes.%s.values.address)",
+		    why.text, s->n->name);
+		in->halted = true;
+	}
+}
+
+static enum code await_prometheus(
+    struct install *in, const struct site *s, struct err *e)
+{
+	bool is = true;
+	enum code rc =
+	    in->f->monitoring
+		? site_has(&s->kubectl, "customresourcedefinition",
+		      "servicemonitors.monitoring.coreos.com", &is, e)
+		: E_OK;
+
+	if (rc == E_OK && !is) {
+		install_say(in, STEP_ASK,
+		    "install the Prometheus Operator in %s, or remove the "
+		    "section monitoring",
+		    s->n->name);
+		in->halted = true;
+	}
+	return rc;
 }
 
 enum code step_clusters(struct install *in, struct err *e)
@@ -424,13 +541,16 @@ enum code step_clusters(struct install *in, struct err *e)
 
 	/* Nothing is changed while any context is wrong. */
 	INSTALL_EACH_SITE(in, s)
-		if (rc == E_OK)
-			rc = site_open(in, s, e);
+		if (rc == E_OK && (rc = site_open(in, s, e)) == E_OK)
+			rc = await_prometheus(in, s, e);
+	if (in->halted)
+		return rc;
 	INSTALL_EACH_SITE(in, s)
 		if (rc == E_OK)
 			rc = prepare(in, s, e);
 	INSTALL_EACH_SITE(in, s)
-		if (rc == E_OK && s->has_chart && !in->halted)
+		if (rc == E_OK && s->has_chart && !in->halted &&
+		    !is_admitted(in, s))
 			await_address(in, s);
 	return rc;
 }

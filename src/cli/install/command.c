@@ -156,9 +156,11 @@ const struct cli_command cli_apply[] = {
 		CLI_PLAIN},
 	    {0}},
 	.page = "docs/reference/quorate-yaml.md",
-	.examples = {{"Show the plan, or the changes of a pull request",
-			 "-f quorate.yaml --dry-run"},
-	    {"Take the next steps; this is safe to repeat", "-f quorate.yaml"}},
+	.examples =
+	    {{"Take the next steps of an installation; this is safe to repeat",
+		 "-f quorate.yaml"},
+		{"Preview a change of settings, as in a pull request",
+		    "-f trust.yaml --dry-run"}},
 	.exits = {[EXIT_DONE] = "the trust domain matches the file, or a dry "
 				"run of settings succeeded",
 	    [EXIT_FAILED] = "refused, failed or blocked; for a file of "

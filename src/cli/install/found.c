@@ -12,12 +12,12 @@
 #include "cli/domain/directory.h"
 #include "cli/install/founding.h"
 #include "cli/keys/key_uri.h"
-#include "cli/policy/signatures.h"
 #include "cli/roots/new_root.h"
 #include "cli/session/root_key.h"
 #include "cli/term/shell_word.h"
 #include "cli/term/terminal.h"
 #include "datadir/pending.h"
+#include "json/json.h"
 
 #define RECOVERY "docs/runbooks/disaster-recovery.md"
 
@@ -121,11 +121,26 @@ static enum code name_founder(struct install *in, struct err *e)
 
 /* ---- The root key and the corporate CA ---- */
 
+/* Now it still costs only a line of the file. */
+static void warn_no_spare(const struct install *in)
+{
+	uint32_t needed = in->founding->policy.admin_signatures, admins = 0;
+
+	for (size_t i = 0; i < in->f->operators_n; i++)
+		admins += (in->f->operators[i].roles & CA_ROLE_ADMIN) != 0;
+	if (needed > 1 && needed == admins)
+		(void)fprintf(in->a->err,
+		    "Warning: all %u administrators must sign. If one key is "
+		    "lost together with the quorum, recovery may be "
+		    "impossible. Add a spare one to %s.\n",
+		    admins, in->f->path);
+}
+
 static enum code make_key(struct install *in, struct err *e)
 {
 	static const struct operator_token_key new_key;
 	struct founding *g = in->founding;
-	enum code rc = E_OK;
+	enum code rc;
 
 	if (in->f->root.chain != NULL &&
 	    (!fs_is_absent(g->csr) || !fs_is_absent(g->chain))) {
@@ -147,6 +162,9 @@ static enum code make_key(struct install *in, struct err *e)
 		halt(in);
 		return E_OK;
 	}
+	if ((rc = founding_check_place(in, e)) != E_OK)
+		return rc;
+	warn_no_spare(in);
 	if (!install_do(
 		in, "create the root key in %s; back it up", g->key_dir))
 		return E_OK;
@@ -203,6 +221,23 @@ static void ask_for_crls(struct install *in)
 		}
 }
 
+/* Before any cluster is changed, and while crl-urls still counts. */
+static enum code check_answer(struct install *in, struct err *e)
+{
+	bool fetched = true;
+	enum code rc = founding_check_chain(in, &fetched, e);
+
+	if (rc != E_OK || fetched || in->f->root.crl_urls != NULL)
+		return rc;
+	install_say(in, STEP_ASK,
+	    "say where nodes fetch each corporate CA's CRL, because a "
+	    "certificate in %s has no HTTP distribution point. List the URLs "
+	    "in root.crl-urls, or write crl-urls: [] to upload CRLs yourself",
+	    in->founding->chain);
+	halt(in);
+	return E_OK;
+}
+
 static enum code prepare_root(struct install *in, struct err *e)
 {
 	struct founding *g = in->founding;
@@ -222,7 +257,7 @@ static enum code prepare_root(struct install *in, struct err *e)
 	if (waits)
 		rc = ask_corporate_ca(in, e);
 	ask_for_crls(in);
-	return rc;
+	return rc == E_OK && !in->halted ? check_answer(in, e) : rc;
 }
 
 /* A request can go out before the clusters exist. */
@@ -241,7 +276,7 @@ static enum code begin_founding(struct install *in, struct err *e)
 	if (rc != E_OK || in->halted)
 		return rc;
 	if (in->founding->p.operator_name != NULL)
-		rc = prepare_root(in, e);
+		rc = founding_tell(in, prepare_root(in, e), e);
 	ask_for_keys(in);
 	if (!in->halted && in->founding->p.operator_name == NULL) {
 		install_say(in, STEP_ASK,
@@ -258,12 +293,59 @@ static bool is_half_done(const struct install *in)
 	return datadir_has(in->dir, DATADIR_FOUNDING);
 }
 
+/* The directory then knows no root again. */
+static enum code drop_founding(const struct install *in, struct err *e)
+{
+	enum code rc = pending_mark(in->dir, e);
+
+	return rc == E_OK ? datadir_drop(in->dir, DATADIR_FOUNDING, e) : rc;
+}
+
+static enum code read_own_token(
+    const struct install *in, struct join_token *t, struct err *e)
+{
+	struct buf text = {0};
+	json_t *founding = NULL;
+	enum code rc = datadir_get(in->dir, DATADIR_FOUNDING, &text, e);
+
+	if (rc == E_OK &&
+	    (rc = json_need_object(buf_span(&text), &founding, e)) == E_OK)
+		rc = join_token_parse(json_text(founding, "token"), t, e);
+	json_decref(founding);
+	buf_free(&text);
+	return rc;
+}
+
+/* The file pins another root if a colleague has founded meanwhile. */
+static enum code check_half_done(struct install *in, struct err *e)
+{
+	struct join_token ours = {0};
+	enum code rc = read_own_token(in, &ours, e);
+	bool overtaken =
+	    in->f->root.pinned &&
+	    memcmp(ours.root, in->f->root.sha256, sizeof(ours.root)) != 0;
+
+	join_token_free(&ours);
+	if (rc != E_OK || !overtaken)
+		return rc;
+	if (install_do(in,
+		"discard the unfinished founding in %s, because another "
+		"operator has founded the trust domain",
+		in->dir))
+		return drop_founding(in, e);
+	halt(in);
+	return E_OK;
+}
+
 enum code step_root(struct install *in, struct err *e)
 {
+	enum code rc;
+
 	if (!in->dry)
 		pending_settle(in->dir, NULL);
-	if (is_half_done(in))
-		return E_OK;
+	if (is_half_done(in) &&
+	    ((rc = check_half_done(in, e)) != E_OK || is_half_done(in)))
+		return rc;
 	if (!directory_is_whole(in->dir) && !in->f->root.pinned)
 		return begin_founding(in, e);
 	in->founded = true;
@@ -311,10 +393,13 @@ static enum code take_operators(struct install *in, struct err *e)
  * lost all of it.  The next run then founds anew. */
 static enum code hand_over(struct install *in, struct err *e)
 {
-	enum code rc = init_chart_hand_over(&in->sites[0].node, in->dir, e);
+	struct buf answer = {0};
+	enum code rc = datadir_get(in->dir, DATADIR_FOUNDING, &answer, e);
 
-	if (rc != E_CONFLICT || (rc = pending_mark(in->dir, e)) != E_OK ||
-	    (rc = datadir_drop(in->dir, DATADIR_FOUNDING, e)) != E_OK)
+	if (rc == E_OK)
+		rc = kube_node_answer(&in->sites[0].node, buf_span(&answer), e);
+	buf_free(&answer);
+	if (rc != E_CONFLICT || (rc = drop_founding(in, e)) != E_OK)
 		return rc;
 	return err_set(e, E_STALE,
 	    "the first node lost its keys before it started; run this again");
@@ -335,10 +420,7 @@ static enum code found(struct install *in, struct err *e)
 	    (rc = init_root_cert(&g->root, &g->args, &g->p, e)) != E_OK)
 		return err_wrap(e, rc, "%s: root", in->f->path);
 	g->p.now_ms = clock_unix_ms();
-	if (rc == E_OK && (rc = datadir_init(&g->p, &made, e)) == E_OK)
-		signatures_warn_no_spare(
-		    in->a->err, g->p.admin_signatures, 1 + g->p.founders_n);
-	return rc;
+	return rc == E_OK ? datadir_init(&g->p, &made, e) : rc;
 }
 
 static enum code wait_for_answer(struct install *in, struct err *e)
@@ -351,17 +433,30 @@ static enum code wait_for_answer(struct install *in, struct err *e)
 		(void)sleep(1);
 		rc = install_connect(in, e);
 	}
-	return rc;
+	/* Only its answer shows that the node runs with this founding entry. */
+	return rc == E_OK && in->s != NULL
+		   ? datadir_drop(in->dir, DATADIR_FOUNDING, e)
+		   : rc;
 }
 
 static void tell_unreached(struct install *in)
 {
-	install_say(in, STEP_BLOCKED,
-	    "the trust domain exists, but cannot be read: %s. Check that this "
-	    "machine reaches the nodes' port 8444. If a node has lost its "
-	    "volume, follow docs/runbooks/lost-volume.md, and if all "
-	    "have, " RECOVERY,
-	    in->unreached.text);
+	if (is_half_done(in))
+		install_say(in, STEP_BLOCKED,
+		    "the first node does not answer under the new root: %s. "
+		    "Check that this machine reaches its port 8444. If another "
+		    "operator has founded the trust domain meanwhile, get the "
+		    "newest %s",
+		    in->unreached.text, in->f->path);
+	else
+		install_say(in, STEP_BLOCKED,
+		    "the trust domain exists, but cannot be read: %s. Check "
+		    "that this "
+		    "machine reaches the nodes' port 8444. If a node has lost "
+		    "its "
+		    "volume, follow docs/runbooks/lost-volume.md, and if all "
+		    "have, " RECOVERY,
+		    in->unreached.text);
 	halt(in);
 }
 
@@ -377,7 +472,7 @@ enum code step_found(struct install *in, struct err *e)
 			return E_OK;
 		}
 		if (!is_half_done(in))
-			rc = found(in, e);
+			rc = founding_tell(in, found(in, e), e);
 		if (rc == E_OK && (rc = hand_over(in, e)) == E_OK)
 			rc = wait_for_answer(in, e);
 		in->founded = true;

@@ -22,6 +22,9 @@ void founding_free(struct founding *g)
 	init_root_free(&g->root);
 	pki_wipe(&g->operator_file);
 	wanted_free(g->wanted);
+	if (g->args.err != NULL)
+		(void)fclose(g->args.err);
+	free(g->said);
 	free(g);
 }
 
@@ -78,6 +81,54 @@ static enum code add_corporate(
 	return rc;
 }
 
+static void add_in_file_terms(struct buf *out, struct span text)
+{
+	static const char *const terms[][2] = {
+	    {"add them with another --chain FILE",
+		"put them all into the file of root.chain"},
+	    {"--anchor ", "root.anchor: "}, {"--crl-url", "root.crl-urls"},
+	    {"--crl", "root.crls"}, {"--chain", "root.chain"},
+	    {"--subject", "root.subject"}, {"--root-key-dir", "--root-key-dir"},
+	    {"--root-key", "root.key-uri"}, {"--key", "root.key"}};
+	const size_t n = sizeof(terms) / sizeof(*terms);
+
+	while (text.len > 0) {
+		size_t i = 0;
+
+		while (i < n && !span_skip(&text, terms[i][0]))
+			i++;
+		if (i < n) {
+			buf_add_str(out, terms[i][1]);
+		} else {
+			buf_add_u8(out, text.p[0]);
+			text = span_of(text.p + 1, text.len - 1);
+		}
+	}
+}
+
+enum code founding_tell(struct install *in, enum code rc, struct err *e)
+{
+	struct founding *g = in->founding;
+	struct buf text = {0};
+
+	if (g == NULL || g->args.err == NULL || fflush(g->args.err) != 0)
+		return rc;
+	add_in_file_terms(
+	    &text, span_of(g->said + g->told, g->said_len - g->told));
+	g->told = g->said_len;
+	(void)fprintf(in->a->err, "%.*s", SPAN_ARG(text));
+	buf_clear(&text);
+	if (rc != E_OK) {
+		struct span why = span_str(e->text);
+
+		(void)span_skip(&why, "usage: ");
+		add_in_file_terms(&text, why);
+		(void)err_set(e, rc, "%.*s", SPAN_ARG(text));
+	}
+	buf_free(&text);
+	return rc;
+}
+
 static enum code add_options(struct install *in, struct err *e)
 {
 	const struct domain_file *f = in->f;
@@ -90,8 +141,9 @@ static enum code add_options(struct install *in, struct err *e)
 
 	g->args = (struct cli_args){.command = in->a->command,
 	    .form = FORM_TABLE,
-	    .out = in->a->err,
-	    .err = in->a->err};
+	    .err = open_memstream(&g->said, &g->said_len)};
+	if ((g->args.out = g->args.err) == NULL)
+		return err_nomem(e);
 	for (size_t i = 0; rc == E_OK && i < sizeof(given) / sizeof(*given);
 	     i++)
 		rc = cli_add(&g->args, given[i][0], given[i][1], e);
@@ -99,7 +151,9 @@ static enum code add_options(struct install *in, struct err *e)
 		rc = add_corporate(g, f, e);
 	if (rc == E_OK && (rc = corporate_usage(&g->args, true, e)) == E_OK)
 		rc = new_root_subject(&g->root.subject, &g->args, e);
-	return rc == E_OK ? rc : err_wrap(e, rc, "%s: root", f->path);
+	return founding_tell(in, rc, e) == E_OK
+		   ? rc
+		   : err_wrap(e, rc, "%s", f->path);
 }
 
 enum code founding_begin(struct install *in, struct err *e)
@@ -124,7 +178,71 @@ enum code founding_begin(struct install *in, struct err *e)
 	return add_options(in, e);
 }
 
+/* ---- The corporate CA's answer ---- */
+
+/* The request has the public key, so this needs no passphrase. */
+enum code founding_check_chain(struct install *in, bool *fetched, struct err *e)
+{
+	struct founding *g = in->founding;
+	struct corporate c = {0};
+	struct pki_csr csr = {0};
+	struct buf pem = {0};
+	enum code rc;
+
+	*fetched = true;
+	if (fs_is_absent(g->csr))
+		return E_OK;
+	if ((rc = fs_read(g->csr, SESSION_FILE_MAX, &pem, e)) == E_OK &&
+	    (rc = pki_csr_parse(buf_span(&pem), &csr, e)) != E_OK)
+		(void)err_wrap(e, rc, "%s", g->csr);
+	if (rc == E_OK && (rc = corporate_read(&c, &g->args, e)) == E_OK)
+		rc = corporate_check(&c, &g->args,
+		    &(struct corporate_for){.spki = buf_span(&csr.spki),
+			.trust_domain = span_str(in->f->trust_domain),
+			.quiet = true},
+		    e);
+	for (size_t i = 0; rc == E_OK && i + 1 < c.upstream.certs_n; i++)
+		*fetched &= corporate_is_fetched(&c.upstream, i);
+	corporate_free(&c);
+	pki_csr_free(&csr);
+	buf_free(&pem);
+	return rc == E_OK ? rc : err_wrap(e, rc, "%s: root", in->f->path);
+}
+
 /* ---- Its place ---- */
+
+/* The Git work tree of the file, or else its directory. */
+static enum code find_repository(
+    const struct domain_file *f, char out[PATH_MAX], struct err *e)
+{
+	char dir[PATH_MAX];
+	enum code rc = domain_path(f, ".", dir, e);
+
+	if (rc != E_OK || (rc = kept_path(out, dir, e)) != E_OK)
+		return rc;
+	memcpy(dir, out, sizeof(dir));
+	for (char *slash; (slash = strrchr(dir, '/')) != NULL; *slash = '\0')
+		if (datadir_has(dir, ".git")) {
+			memcpy(out, dir, sizeof(dir));
+			break;
+		}
+	return E_OK;
+}
+
+enum code founding_check_place(const struct install *in, struct err *e)
+{
+	struct span rest = span_str(in->founding->key_dir);
+	char repository[PATH_MAX];
+	enum code rc = find_repository(in->f, repository, e);
+
+	if (rc != E_OK || in->founding->p.root_key_dir == NULL ||
+	    !span_skip(&rest, repository) || (rest.len > 0 && rest.p[0] != '/'))
+		return rc;
+	return err_set(e, E_INVAL,
+	    "the root key must not be committed with %s; choose a "
+	    "--root-key-dir outside %s",
+	    in->f->path, repository);
+}
 
 static enum code read_note(const char *dir, char out[PATH_MAX], struct err *e)
 {

@@ -18,15 +18,26 @@ struct founding {
 	struct datadir_init p;
 	struct init_root root;
 	struct buf operator_file;
+	char *said; /* on args.err */
+	size_t said_len, told;
 };
 
 /* Sets in->founding, with the policy and the root's options. */
 enum code founding_begin(struct install *in, struct err *e) MUST_CHECK;
+/* Prints the warnings of init's code so far.  In those and in an error, it
+ * replaces init's options with the file's keys.  Returns rc. */
+enum code founding_tell(struct install *in, enum code rc, struct err *e);
 /* Sets the key's place, and *exists.  E_EXISTS: another's key is there. */
 enum code founding_find_key(
     struct install *in, bool *exists, struct err *e) MUST_CHECK;
 /* Each of these sets p.root_key. */
 enum code founding_make_key(struct install *in, struct err *e) MUST_CHECK;
 enum code founding_open_key(struct install *in, struct err *e) MUST_CHECK;
+/* Refuses a --root-key-dir in the file's repository. */
+enum code founding_check_place(
+    const struct install *in, struct err *e) MUST_CHECK;
+/* Checks the chain and its CRLs.  *fetched: nodes can fetch every CRL. */
+enum code founding_check_chain(
+    struct install *in, bool *fetched, struct err *e) MUST_CHECK;
 
 #endif

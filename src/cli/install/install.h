@@ -37,6 +37,7 @@ struct install {
 	size_t sites_n;
 
 	bool founded;
+	bool rendered;  /* rendered/ was current when the run began */
 	bool restarted; /* this run has given a running node new values */
 	/* NULL unless the trust domain exists and has a quorum. */
 	struct session *s;
@@ -73,7 +74,7 @@ enum code site_open(
 /* Sets *is.  An object that cannot be read is an error. */
 enum code site_has(const struct kubectl *k, const char *kind, const char *name,
     bool *is, struct err *e) MUST_CHECK;
-/* Is the node's pod ready, with the StatefulSet's present configuration? */
+/* Is the node's pod ready, and of the StatefulSet's newest revision? */
 enum code site_is_settled(
     const struct site *s, bool *is, struct err *e) MUST_CHECK;
 /* Reads s->mesh, once. */
@@ -108,6 +109,8 @@ enum code install_pin(struct install *in, struct err *e) MUST_CHECK;
 /* founding.c: gives the session the root key, if this run has opened it. */
 void founding_lend_key(struct install *in);
 void founding_free(struct founding *g); /* NULL is fine */
+/* render.c: a file of deploy/DIRECTORY, which ends with a slash. */
+struct span install_deployed(const char *directory, const char *name);
 /* render.c: the path of rendered/DIRECTORY/NAME. */
 enum code install_rendered(const struct install *in, const char *directory,
     const char *name, char out[PATH_MAX], struct err *e) MUST_CHECK;

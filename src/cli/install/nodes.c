@@ -7,7 +7,7 @@
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 
-enum progress { SERVING, STARTING, JOINING, SILENT };
+enum progress { REMOVED, SERVING, STARTING, JOINING, SILENT };
 
 static const json_t *member_row(const json_t *status, uint64_t id)
 {
@@ -29,10 +29,11 @@ static enum code progress_of(struct install *in, struct site *s,
 	bool settled = false;
 	enum code rc = session_seen(in->s, &v, e);
 
-	*out = SERVING;
+	*out = REMOVED;
 	if (rc != E_OK || (n = domain_member(v, s->n->name)) == NULL ||
 	    n->removed)
 		return rc;
+	*out = SERVING;
 	row = member_row(status, n->id);
 	if (strcmp(output_string(row, "state"), "voter") != 0)
 		*out = JOINING;
@@ -64,6 +65,10 @@ static void tell(struct install *in, const struct site *s, enum progress p)
 	const struct config *c = &s->node.config;
 	const char *name = s->n->name;
 
+	if (p == REMOVED) {
+		in->halted = true;
+		return;
+	}
 	if (p == SERVING) {
 		install_say(
 		    in, STEP_DONE, "the node in %s votes and is ready", name);

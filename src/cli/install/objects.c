@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/kube/mesh.h"
 #include "cli/kube/yaml_json.h"
 
@@ -43,7 +44,7 @@ static json_t *monitoring_values(const struct domain_file *f)
 	    true);
 }
 
-json_t *objects_node_values(
+static json_t *stated_values(
     const struct domain_file *f, const struct domain_node *n)
 {
 	bool here = n->istiod == ISTIOD_HERE;
@@ -58,7 +59,7 @@ json_t *objects_node_values(
 	if (keeps_backups(f, n))
 		values = overlay(values,
 		    json_pack("{s:{s:b, s:s, s:s}}", "backup", "enabled", true,
-			"secretName", OBJECTS_BACKUP_SECRET, "claimName",
+			"secretName", DOMAIN_BACKUP_SECRET, "claimName",
 			f->backup.claim != NULL ? f->backup.claim
 						: BACKUP_CLAIM));
 	values = overlay(values, map_of(f->install.values));
@@ -69,6 +70,28 @@ json_t *objects_node_values(
 		return values;
 	return overlay(values, json_pack("{s:{s:s}}", "sealKey", "secretName",
 				   OBJECTS_SEAL_SECRET));
+}
+
+/* Under GitOps, only the chart can show which values have arrived. */
+json_t *objects_node_values(
+    const struct domain_file *f, const struct domain_node *n)
+{
+	json_t *values = stated_values(f, n);
+	char hex[2 * SHA256_LEN + 1];
+	uint8_t sum[SHA256_LEN];
+	struct buf text = {0};
+	json_t *digest = NULL;
+
+	if (!f->install.gitops)
+		return values;
+	objects_yaml(&text, values);
+	if (!text.failed) {
+		sha256_of(sum, buf_span(&text));
+		hex_encode(hex, sum, sizeof(sum));
+		digest = json_pack("{s:s}", "valuesDigest", hex);
+	}
+	buf_free(&text);
+	return overlay(values, digest);
 }
 
 static bool has_remotes(const struct domain_file *f)
@@ -112,7 +135,8 @@ json_t *objects_istiod_values(
 
 /* ---- Objects ---- */
 
-/* No GitOps controller may prune it: the node's volume would go with it. */
+/* No GitOps controller may prune it: the node or its volume would go with it.
+ */
 static json_t *kept(const char *kind, const char *ns, const char *name)
 {
 	return json_pack("{s:s, s:s, s:{s:s, s:s*, s:{s:s, s:s}}}",
@@ -159,20 +183,20 @@ json_t *objects_helm_release(
     const struct domain_file *f, const struct domain_node *n)
 {
 	const char *source = f->install.flux_source;
-
-	return json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, "
-			 "s:{s:{s:o, s:{s:s, s:s, s:s}}}, "
-			 "s:{s:b, s:{s:i}}, s:{s:b}, s:o}}",
-	    "apiVersion", "helm.toolkit.fluxcd.io/v2", "kind", "HelmRelease",
-	    "metadata", "name", DOMAIN_RELEASE, "namespace", DOMAIN_NAMESPACE,
-	    "spec", "interval", "10m", "releaseName", DOMAIN_RELEASE, "chart",
-	    "spec", "chart",
+	json_t *release = json_pack("{s:s, s:{s:s, s:s, "
+				    "s:{s:{s:o, s:{s:s, s:s, s:s}}}, "
+				    "s:{s:b, s:{s:i}}, s:{s:b}, s:o}}",
+	    "apiVersion", "helm.toolkit.fluxcd.io/v2", "spec", "interval",
+	    "10m", "releaseName", DOMAIN_RELEASE, "chart", "spec", "chart",
 	    json_sprintf("%s/rendered/chart", f->install.flux_path),
 	    "sourceRef", "kind", "GitRepository", "name",
 	    source != NULL ? source : "flux-system", "namespace", "flux-system",
 	    "install", "disableWait", true, "remediation", "retries", -1,
 	    "upgrade", "disableWait", true, "values",
 	    objects_node_values(f, n));
+
+	return overlay(
+	    kept("HelmRelease", DOMAIN_NAMESPACE, DOMAIN_RELEASE), release);
 }
 
 /* ---- Comparing and writing ---- */
@@ -199,7 +223,23 @@ bool objects_contain(const json_t *whole, json_t *part)
 	return true;
 }
 
-/* JSON is YAML. */
+/* JSON is YAML, except for the characters that YAML 1.1 forbids or takes for
+ * line breaks.  They are only in strings. */
+static void add_escaped(struct buf *out, struct span text)
+{
+	while (text.len > 0) {
+		uint32_t c = 0;
+		size_t len = utf8_read(text, &c), n = len > 0 ? len : 1;
+
+		if ((c >= 0x7f && c <= 0x9f) || c == 0x2028 || c == 0x2029 ||
+		    c == 0xfeff || c == 0xfffe || c == 0xffff)
+			buf_printf(out, "\\u%04X", (unsigned)c);
+		else
+			buf_add(out, text.p, n);
+		text = span_of(text.p + n, text.len - n);
+	}
+}
+
 static void add_json(struct buf *out, const json_t *v)
 {
 	char *text = json_dumps(
@@ -207,7 +247,7 @@ static void add_json(struct buf *out, const json_t *v)
 
 	out->failed |= text == NULL;
 	if (text != NULL)
-		buf_add_str(out, text);
+		add_escaped(out, span_str(text));
 	free(text);
 }
 

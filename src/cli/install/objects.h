@@ -8,7 +8,6 @@
 #include "cli/domain/file.h"
 
 #define OBJECTS_SEAL_SECRET "quorate-seal"
-#define OBJECTS_BACKUP_SECRET "quorate-backup"
 #define OBJECTS_CA_ADDRESS DOMAIN_RELEASE "." DOMAIN_NAMESPACE ".svc:8443"
 
 /* For quorate's chart. */

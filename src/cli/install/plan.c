@@ -118,7 +118,8 @@ static void print_row(FILE *f, const char *label, const json_t *row)
 	if (terminal_is(f))
 		terminal_wrap(f, indent, indent, output_string(row, "text"));
 	else
-		(void)fprintf(f, "%s\n", output_string(row, "text"));
+		(void)fputs(output_string(row, "text"), f);
+	(void)fputc('\n', f);
 	if (next[0] != '\0')
 		(void)fprintf(f, "%*s  %s\n", (int)indent, "", next);
 }
@@ -157,6 +158,7 @@ static void print_plan(const struct install *in, const json_t *costs)
 		(void)fputs("  - ", f);
 		terminal_wrap(
 		    f, 4, 4, json_string_value(json_array_get(costs, i)));
+		(void)fputc('\n', f);
 	}
 }
 
@@ -175,6 +177,10 @@ static void print_result(const struct install *in)
 
 	print_rows(in, STEP_BLOCKED, "Blocked: ");
 	print_rows(in, STEP_ASK, "Waiting: ");
+	for (size_t i = 0; i < json_array_size(in->plan); i++)
+		if (strstr(output_string(json_array_get(in->plan, i), "next"),
+			"quorate apply ") != NULL)
+			return;
 	shell_word(&again, in->f->path);
 	(void)fprintf(in->a->out,
 	    "Then run this again: quorate apply -f %.*s\n", SPAN_ARG(again));

@@ -8,6 +8,8 @@
 #include "cli/install/deploy.h"
 #include "cli/install/install.h"
 #include "cli/install/objects.h"
+#include "cli/kube/yaml_json.h"
+#include "cli/term/output.h"
 
 #define CHART "helm/quorate/"
 #define WRITTEN "# Written by quorate apply. Change quorate.yaml instead.\n"
@@ -29,7 +31,7 @@ enum code install_rendered(const struct install *in, const char *directory,
 	return domain_path(in->f, relative, out, e);
 }
 
-static struct span deployed(const char *directory, const char *name)
+struct span install_deployed(const char *directory, const char *name)
 {
 	for (const struct deploy_file *d = deploy_files; d->path != NULL; d++) {
 		struct span path = span_str(d->path);
@@ -57,7 +59,8 @@ bool install_enforces(
 	for (size_t k = 0; k < sizeof(rows) / sizeof(*rows); k++)
 		if (rows[k].wanted && i-- == 0) {
 			*out = (struct enforcement_file){rows[k].name,
-			    rows[k].cost, deployed("istio/", rows[k].name)};
+			    rows[k].cost,
+			    install_deployed("istio/", rows[k].name)};
 			return true;
 		}
 	return false;
@@ -93,12 +96,13 @@ static void put(struct rendering *r, const char *directory, const char *name,
 		   : fs_read(path, 4 * SESSION_FILE_MAX, &had, NULL) == E_OK &&
 			 span_eq(buf_span(&had), text);
 	buf_free(&had);
-	r->stale += !same;
-	if (same || r->in->dry)
+	if (same)
 		return;
-	if (text.len > 0)
+	r->stale += text.len > 0;
+	if (text.len > 0 && !r->in->dry)
 		r->rc = write_file(path, text, r->e);
-	else if (unlink(path) != 0)
+	else if (text.len == 0 && install_do(r->in, "delete %s", path) &&
+		 unlink(path) != 0)
 		r->rc = fs_error(r->e, "cannot delete", path);
 }
 
@@ -128,7 +132,7 @@ static void put_yaml(struct rendering *r, const struct domain_node *n,
  * sync, so only its deletion brings this command's. */
 static void put_chart(struct rendering *r)
 {
-	const struct span ours = deployed(CHART, "Chart.yaml");
+	const struct span ours = install_deployed(CHART, "Chart.yaml");
 	char path[PATH_MAX];
 	struct buf had = {0};
 	bool other;
@@ -174,7 +178,7 @@ static void put_enforcement(struct rendering *r, const struct domain_node *n)
 static void add_script(
     struct buf *out, const struct domain_file *f, const struct domain_node *n)
 {
-	struct span rest = deployed("istio/", "standby.sh"), line;
+	struct span rest = install_deployed("istio/", "standby.sh"), line;
 
 	while (span_line(&rest, &line))
 		if (span_eq_str(line, "primary_name=primary"))
@@ -201,7 +205,7 @@ static void put_standby(struct rendering *r, const struct domain_node *n)
 	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++) {
 		(void)snprintf(name, sizeof(name), "standby/%s", needs[i]);
 		put(r, n->name, name,
-		    wanted ? deployed("istio/", needs[i]) : SPAN_EMPTY);
+		    wanted ? install_deployed("istio/", needs[i]) : SPAN_EMPTY);
 	}
 	buf_free(&script);
 }
@@ -221,18 +225,46 @@ static void put_cluster(struct rendering *r, const struct domain_node *n)
 		return;
 	put_yaml(r, n, "values/istiod.yaml", objects_istiod_values(f, n));
 	put(r, n->name, "values/gateway.yaml",
-	    deployed("istio/", "gateway.yaml"));
+	    install_deployed("istio/", "gateway.yaml"));
 	put_enforcement(r, n);
 	put_standby(r, n);
 }
 
+/* A controller would give a mistyped name to the nodes and to Istio. */
+static enum code check_same_name(const struct install *in, struct err *e)
+{
+	char path[PATH_MAX];
+	struct buf text = {0};
+	json_t *values = NULL;
+	const char *had;
+	enum code rc = install_rendered(
+	    in, in->f->nodes[0].name, "values/quorate.yaml", path, e);
+
+	if (rc == E_OK && in->f->root.pinned &&
+	    fs_read(path, SESSION_FILE_MAX, &text, NULL) == E_OK)
+		values = yaml_json(buf_span(&text));
+	had = output_string(values, "trustDomain");
+	if (had[0] != '\0' && strcmp(had, in->f->trust_domain) != 0)
+		rc = err_set(e, E_CONFLICT,
+		    "%s names the trust domain %s, but rendered/ is for "
+		    "%.255s, "
+		    "and a trust domain cannot be renamed; correct the file",
+		    in->f->path, in->f->trust_domain, had);
+	json_decref(values);
+	buf_free(&text);
+	return rc;
+}
+
 enum code step_files(struct install *in, struct err *e)
 {
-	struct rendering r = {.in = in, .e = e};
+	struct rendering r = {.in = in, .rc = check_same_name(in, e), .e = e};
 
+	if (r.rc != E_OK)
+		return r.rc;
 	put_chart(&r);
 	INSTALL_EACH_SITE(in, s)
 		put_cluster(&r, s->n);
+	in->rendered = r.stale == 0;
 	if (r.rc == E_OK && r.stale > 0)
 		(void)install_do(in, "write %zu file%s below rendered/",
 		    r.stale, r.stale == 1 ? "" : "s");

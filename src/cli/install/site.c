@@ -39,6 +39,20 @@ enum code site_has(const struct kubectl *k, const char *kind, const char *name,
 		   : err_wrap(e, E_UNAVAILABLE, "context %s", k->context);
 }
 
+static enum code unreached(
+    const struct install *in, const struct site *s, struct err *e)
+{
+	const struct err why = *e;
+
+	return err_set(e, E_UNAVAILABLE,
+	    "cannot read the cluster of node %s (%s). If its context has "
+	    "another name, give --context %s=CONTEXT%s",
+	    s->n->name, why.text, s->n->name,
+	    in->founded
+		? ". If it is down, quorate status says what still works"
+		: "");
+}
+
 enum code site_open(struct install *in, struct site *s, struct err *e)
 {
 	const struct config *c = &s->node.config;
@@ -48,7 +62,9 @@ enum code site_open(struct install *in, struct site *s, struct err *e)
 	s->node = (struct kube_node){0};
 	rc = site_has(
 	    &s->kubectl, "configmap", DOMAIN_RELEASE, &s->has_chart, e);
-	if (rc != E_OK || !s->has_chart ||
+	if (rc != E_OK)
+		return unreached(in, s, e);
+	if (!s->has_chart ||
 	    (rc = kube_node_open_in(&s->node, in->a, s->n->context, e)) != E_OK)
 		return rc;
 	if (strcmp(c->trust_domain, in->f->trust_domain) == 0 &&
@@ -61,33 +77,36 @@ enum code site_open(struct install *in, struct site *s, struct err *e)
 	    in->f->trust_domain, s->n->name);
 }
 
-static enum code read_checksum(const struct site *s, const char *kind,
-    const char *name, const char *path, struct buf *out, struct err *e)
+static bool is_of_newest_revision(const json_t *pod, const json_t *set)
 {
-	const char *const words[] = {kind, name, path, NULL};
+	const json_t *metadata = json_object_get(pod, "metadata");
+	const json_t *status = json_object_get(set, "status");
 
-	return kubectl_read(&s->kubectl, words, out, e);
+	return json_object_get(metadata, "deletionTimestamp") == NULL &&
+	       json_equal(json_object_get(status, "observedGeneration"),
+		   json_object_get(
+		       json_object_get(set, "metadata"), "generation")) &&
+	       json_equal(json_object_get(status, "updateRevision"),
+		   json_object_get(json_object_get(metadata, "labels"),
+		       "controller-revision-hash"));
 }
-
-#define CHECKSUM ".metadata.annotations.checksum/config}"
 
 enum code site_is_settled(const struct site *s, bool *is, struct err *e)
 {
-	struct buf wanted = {0}, has = {0};
+	json_t *set = NULL, *pod = NULL;
 	enum code rc = E_OK;
 
 	*is = false;
 	if (s->has_chart &&
-	    (rc = read_checksum(s, "statefulset", DOMAIN_RELEASE,
-		 "--output=jsonpath={.spec.template" CHECKSUM, &wanted, e)) ==
-		E_OK &&
-	    (rc = read_checksum(s, "pod", DOMAIN_RELEASE "-0",
-		 "--output=jsonpath={" CHECKSUM, &has, e)) == E_OK &&
-	    span_eq(buf_span(&wanted), buf_span(&has)))
+	    (rc = kubectl_get(&s->kubectl, "statefulset", DOMAIN_RELEASE, &set,
+		 e)) == E_OK &&
+	    (rc = kubectl_get(
+		 &s->kubectl, "pod", DOMAIN_RELEASE "-0", &pod, e)) == E_OK &&
+	    is_of_newest_revision(pod, set))
 		rc = kube_node_ready(&s->node, is, e);
-	buf_free(&wanted);
-	buf_free(&has);
-	return rc;
+	json_decref(set);
+	json_decref(pod);
+	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
 enum code site_read_mesh(struct site *s, struct err *e)

@@ -8,21 +8,27 @@
 
 #define SCRIPT "standby/standby.sh"
 
-/* step_files has just written the script, so it is this command's own. */
-static enum code save(
-    struct install *in, const struct site *s, const char *script, struct err *e)
+/* It runs only a script that is this command's own.  Sets *current unless that
+ * has saved, or would. */
+static enum code save(struct install *in, const struct site *s,
+    const char *script, bool *current, struct err *e)
 {
-	struct kubectl_process p = {0};
+	struct buf said = {0};
+	struct kubectl_process p = {.out = &said};
 	enum code rc = E_OK;
 
 	if (setenv("PRIMARY_CONTEXT", in->sites[0].n->context, 1) != 0 ||
-	    setenv("REMOTE_CONTEXT", s->n->context, 1) != 0)
+	    setenv("REMOTE_CONTEXT", s->n->context, 1) != 0 ||
+	    setenv("DRY_RUN", in->dry ? "yes" : "no", 1) != 0)
 		rc = err_nomem(e);
-	if (rc == E_OK)
+	if (rc == E_OK && (!in->dry || in->rendered))
 		rc = kubectl_process_run(&p,
 		    (const char *const[]){"bash", "--", script, "save", NULL},
 		    e);
+	*current =
+	    span_eq_str(buf_span(&said), "The saved files are current.\n");
 	kubectl_process_free(&p);
+	buf_free(&said);
 	return rc;
 }
 
@@ -30,6 +36,7 @@ static enum code keep_current(struct install *in, struct site *s, struct err *e)
 {
 	char script[PATH_MAX];
 	struct err why = {0};
+	bool current = false;
 	enum code rc = install_rendered(in, s->n->name, SCRIPT, script, e);
 
 	if (rc != E_OK)
@@ -41,22 +48,18 @@ static enum code keep_current(struct install *in, struct site *s, struct err *e)
 		    "the istiod in %s is back",
 		    s->n->name, in->sites[0].n->name);
 		install_next(in, "%s stop", SHELL_WORD(script));
-	} else if (in->dry) {
-		install_say(in, STEP_DONE,
-		    "every run without --dry-run saves the files of the "
-		    "standby in %s",
-		    s->n->name);
-	} else if (save(in, s, script, &why) == E_OK) {
-		install_say(in, STEP_DONE,
-		    "saved/%s has the standby's current files", s->n->name);
-		(void)fprintf(in->a->err,
-		    "Saved the standby's files in saved/%s; commit them.\n",
-		    s->n->name);
-	} else {
+	} else if (save(in, s, script, &current, &why) != E_OK) {
 		install_say(in, STEP_BLOCKED,
 		    "the files of the standby in %s cannot be saved: %s",
 		    s->n->name, why.text);
 		install_next(in, "%s save", SHELL_WORD(script));
+	} else if (current) {
+		install_say(in, STEP_DONE, "%s has the standby's current files",
+		    s->n->name);
+	} else {
+		(void)install_do(in,
+		    "%s: save the standby's files, Secret quorate-standby",
+		    s->n->name);
 	}
 	return E_OK;
 }

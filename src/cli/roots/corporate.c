@@ -235,7 +235,7 @@ static bool any_fetchable(const struct span *points, size_t n)
 	return any;
 }
 
-static bool is_fetched(const struct ca_upstream *u, size_t i)
+bool corporate_is_fetched(const struct ca_upstream *u, size_t i)
 {
 	struct span points[POINTS_MAX];
 	size_t n = pki_crl_urls(u->certs[i], points, POINTS_MAX);
@@ -263,13 +263,13 @@ static void warn_chain(const struct corporate *c, struct buf *warnings)
 	char when[32];
 
 	for (size_t i = 0; i + 1 < u->certs_n; i++)
-		if (!is_fetched(u, i) && u->crls[i].len == 0)
+		if (!corporate_is_fetched(u, i) && u->crls[i].len == 0)
 			buf_printf(warnings,
 			    "nodes have no CRL of \"%s\" and cannot fetch one, "
 			    "so they will not notice a revocation; --crl-url "
 			    "changes that\n",
 			    subject_text(&name, u->certs[i + 1]));
-		else if (!is_fetched(u, i))
+		else if (!corporate_is_fetched(u, i))
 			buf_printf(warnings,
 			    "nodes cannot fetch the CRL of \"%s\": there is no "
 			    "HTTP distribution point. Set --crl-url, or run "

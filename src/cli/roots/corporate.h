@@ -71,6 +71,8 @@ enum code corporate_check_again(struct session *s, const struct ca_view *v,
 /* Applies --anchor and --crl-url to u. */
 enum code corporate_settings(
     struct ca_upstream *u, const struct cli_args *a, struct err *e) MUST_CHECK;
+/* Can nodes fetch the CRL that covers u->certs[i]? */
+bool corporate_is_fetched(const struct ca_upstream *u, size_t i);
 /* Are the certificates, the anchor and the URLs the same? */
 bool corporate_same(const struct ca_upstream *a, const struct ca_upstream *b);
 /* Appends the self-signed certificate that stands for the chain's first.

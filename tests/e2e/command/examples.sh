@@ -118,8 +118,13 @@ cp tokens.jwks remote.jwks
 quorate dev token --key staging.key --jwks staging.jwks 2>/dev/null
 example "cluster set-jwks 1" "cluster add 1" "cluster set 1" "cluster set 2" "cluster list 1" \
 	"profile set 1" "profile set 2" "profile admit 1" "profile list 1" "policy set 1" \
-	"policy get 1" "export 1" "apply 1" "apply 2" "operator add 1" "operator add 2" \
+	"policy get 1" "export 1" "apply 2" "operator add 1" "operator add 2" \
 	"operator list 1" "upgrade status 1" "upgrade finalize 1"
+
+echo '{trust-domain: new.example, operators: {alice: {role: admin}}, nodes: {primary: {istiod: yes}}}' >quorate.yaml
+UNDER="QUORATE_IDENTITY=alice" example "operator setup 1"
+WAS_RUN["apply 1"]=yes
+QUORATE_IDENTITY=alice check "apply 1 goes to the cluster" reaches_kubectl "apply 1"
 
 # ---- Daily work ----
 

@@ -218,6 +218,9 @@ gives '.state == "revoked"' issuer revoke west "${phrase[@]}"
 gives '.yaml | startswith("policy:")' export
 q export >"$T/trust.yaml"
 gives '.changes == [] and .left == 0' apply -f "$T/trust.yaml"
+mkdir "$T/git"
+echo '{trust-domain: new.example, operators: {alice: {role: admin}}, nodes: {primary: {istiod: yes}}}' >"$T/git/quorate.yaml"
+gives '.operator == "alice" and .complete == false' operator setup alice -f "$T/git/quorate.yaml" --identity "$T/alice"
 must "north joins" node_join north "$(sealed north)"
 must "the nodes keep key copies" q policy set --key-copies yes
 must "and have north's" wait_for 10 all_know_restorable north east west north

@@ -49,7 +49,7 @@ gateway_publish() { # cluster
 		istios "$1" rollout status --timeout=120s deployment/istio-eastwestgateway
 }
 
-# Steps 2 to 4 of docs/tutorials/primary-remote.md.
+# Steps 2 to 4 of docs/how-to/primary-remote-by-hand.md.
 two_istios_new() {
 	must "istiod may have its name in the primary" typed_approval typed 'profile set'
 	two_istios_install ''

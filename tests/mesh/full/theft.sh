@@ -46,9 +46,9 @@ mesh_is_whole() {
 }
 
 standby_starts() { # account that is revoked
-	must "the engineer starts the standby" on_call istiod=true
+	must "the engineer starts the standby" on_call 'standby.sh start'
 	expect 0 "the report says that the remote refuses $1" 'remote: by deny rule( and by CRL)?\.' \
-		on_call 'remote -n istio-system rollout'
+		on_call '# again'
 	is_stopped remote "$1"
 	check "a new pod starts in the remote" wait_for 30 server_new remote "after-$1"
 	check "it reaches the remote's server" wait_for 30 pod_calls remote "after-$1" till
@@ -56,8 +56,7 @@ standby_starts() { # account that is revoked
 
 standby_ends() { # account that is revoked
 	is_stopped primary "$1"
-	must "the remote returns to the primary" wait_for 60 on_call 'diff <'
-	must "the copy is removed" on_call istiod=false
+	must "the remote returns to the primary" wait_for 60 on_call 'standby.sh stop'
 	must "the remote's node restarts" ours remote rollout status --timeout=120s statefulset/quorate
 	mesh_is_whole
 	is_stopped remote "$1"
@@ -72,8 +71,7 @@ mesh_is_whole
 check "quorate doctor finds no problem" typed 'quorate doctor' "s/^quorate.*/& --assume-version $(<"$PEER/istio/VERSION")/"
 for who in safe pen ink jar mug; do must "the primary's node certifies $who" key_from primary $who; done
 must "the remote's node certifies cup" key_from remote cup
-must "istiod may have its name in the remote" typed_approval runbook 'profile set'
-must "the configuration is saved" runbook 'helm get values'
+standby_is_prepared
 
 # ---- The drill ----
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# tests/mesh/full/two_lib.sh -- the trust domain of docs/tutorials/primary-remote.md on
+# tests/mesh/full/two_lib.sh -- the trust domain of docs/how-to/primary-remote-by-hand.md on
 # two whole clusters: a corporate root, two signatures, an offline window, and seal keys
 # in Secrets.  Scripts source it after tests/lib.sh.
 #

@@ -1,6 +1,10 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "quorate.metadata" . | nindent 2 }}
+  {{- with .Values.valuesDigest }}
+  annotations:
+    quorate.io/values-digest: {{ quote . }}
+  {{- end }}
 spec:
   replicas: 1 # one node per release; the volume holds its identity
   serviceName: {{ include "quorate.name" . }}

@@ -1,0 +1,83 @@
+# shellcheck shell=bash
+# tests/mesh/file_lib.sh -- installations with `quorate apply` and a quorate.yaml.  Scripts
+# source it after tests/mesh/page.sh.
+#
+#	file_reader_new                   # after reader_new
+#	NODE_ADDRESS=([east]=$NET.101)    # where each cluster's node will run
+#	installing as alice typed 'installs the nodes'
+#
+# The repository is $T/reader.  Each person has an empty machine, $T/NAME, beside it.
+
+declare -A NODE_ADDRESS=()
+
+# Issuers sign at once, and the images have no version in their tags.
+file_reader_new() {
+	QUORATE_IDENTITY=$T/alice/quorate/$TRUST_DOMAIN
+	export KUBECONFIG=$T/kube/config
+	ln -sfn "$QUORATE_IDENTITY" "$T/admin" && rm -r "$T/reader/deploy" || return
+	cat >>"$T/stand-ins" <<END
+export XDG_CONFIG_HOME=$T/\$(<"$T/person")
+quorate() {
+	[ "\$1" != apply ] || set -- "\$@" --passphrase-file "$T/passphrase" --assume-version 1.31
+	command quorate "\$@"
+}
+END
+	echo alice >"$T/person"
+}
+
+as() { # person command...
+	local rc=0
+	echo "$1" >"$T/person"
+	"${@:2}" || rc=$?
+	echo alice >"$T/person"
+	return $rc
+}
+
+apply() { # [option...]
+	reader_runs "quorate apply -f quorate.yaml $*"
+}
+
+# The company of these tests has no web server for its CRLs.
+# shellcheck disable=SC2034 # for the scripts
+HURRIED='s/^policy:$/&\n  issuer-settle: 0s/; s/^  chain:.*/&\n  crl-urls: []/'
+
+# What the load balancer and the StatefulSet's controller do once a chart is installed.
+controllers_run() {
+	local c
+	for c in "${!NODE_ADDRESS[@]}"; do
+		[[ -z ${PID[$c]-} && -n ${API[$c]-} ]] || continue
+		k "$c" GET /apis/apps/v1/namespaces/quorate-system/statefulsets/quorate >/dev/null 2>&1 || continue
+		chart_runs "$c" "${NODE_ADDRESS[$c]}" >/dev/null || return
+	done
+}
+
+installing() { # command...: the controllers run meanwhile
+	local pid
+	"$@" &
+	pid=$!
+	while kill -0 "$pid" 2>/dev/null; do
+		controllers_run || return
+		sleep 0.3
+	done
+	wait "$pid"
+}
+
+prometheus_crds() { # cluster
+	local kind
+	for kind in ServiceMonitor PrometheusRule; do
+		k "$1" POST /apis/apiextensions.k8s.io/v1/customresourcedefinitions "$(jq -n --arg kind $kind '
+			($kind | ascii_downcase + "s") as $plural | {
+			metadata: {name: "\($plural).monitoring.coreos.com"},
+			spec: {group: "monitoring.coreos.com", scope: "Namespaced", names: {$kind, $plural}, versions: [{
+				name: "v1", served: true, storage: true,
+				schema: {openAPIV3Schema: {type: "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}')" ||
+			return
+	done
+}
+
+company_answers() { # the request in the repository's pki/
+	local pki=$T/reader/pki
+	corp_new root && corp_new issuing by=root pathlen=2 && cp "$pki/mesh-ca.csr" "$T" &&
+		corp_answer issuing mesh-ca days=365 && corp_pkcs7 "$T/mesh-ca-chain.pem" >"$pki/mesh-ca.p7b" &&
+		cp "$T/corp/root/crl.der" "$pki/root.crl" && cp "$T/corp/issuing/crl.der" "$pki/issuing.crl"
+}
