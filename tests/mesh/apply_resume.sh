@@ -1,6 +1,6 @@
 #!/bin/bash
 # `quorate apply` with a quorate.yaml, when things go wrong: it is killed after every step,
-# runs on machines that know nothing, meets a dishonest founder, stale requests and drift,
+# runs on machines that know nothing, meets a dishonest founder and stale requests,
 # and never founds a trust domain twice.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # variables of jq
@@ -23,15 +23,7 @@ TUTORIAL=$ROOT/docs/tutorials/primary-remote.md
 NODE_ADDRESS=([primary]=$NET.101 [remote]=$NET.102 [south]=$NET.103 [north]=$NET.104)
 file=$T/reader/quorate.yaml request=$T/reader/approval.pem
 
-edit() { sed -i "$1" "$file"; } # what sed changes
 signs() { as "$1" reader_runs 'quorate sign approval.pem -f quorate.yaml --yes'; } # person
-with_file() { # what sed changes, command...: in a copy of the file that is put back
-	local rc=0
-	cp "$file" "$T/kept.yaml" && edit "$1" || return
-	"${@:2}" || rc=$?
-	cp "$T/kept.yaml" "$file"
-	return "$rc"
-}
 with_secret_in() { # cluster, command...: that cluster has a copy of the backup job's Secret
 	kubectl --context remote --namespace quorate-system get secret quorate-backup --output json |
 		jq 'del(.metadata.resourceVersion, .metadata.uid)' | kubectl --context "$1" create --filename - && "${@:2}"
@@ -133,6 +125,7 @@ must "bob signs again" signs bob
 expect 6 "bob's machine submits it, without the root key" 'install Istio in primary' as bob apply
 check "the remote's node votes" node_voter remote
 check "the request is gone" test ! -e "$request"
+expect 6 "later crl-urls are drift" 'root renew --crl-url' with_file 's|crl-urls: ..|crl-urls: [http://192.0.2.9/a.crl]|' apply --dry-run
 
 # ---- Two more clusters, with one approval ----
 
@@ -151,42 +144,6 @@ expect 6 "both nodes are in one request" 'must sign approval.pem' installing app
 must "bob signs it" signs bob
 expect 6 "and it is submitted" 'install Istio in north' apply
 for c in south north; do check "the node in $c votes" node_voter $c; done
-
-# ---- Drift ----
-
-approved() { # words of quorate...
-	reader_runs "quorate $* || true; XDG_CONFIG_HOME=$T/bob quorate sign order-*.pem --yes; quorate submit order-*.pem; rm order-*.pem"
-}
-must "carol's key is removed by hand" approved operator remove carol
-must "and a profile is added" approved profile set extra --protocol vault --dns extra.example
-expect 6 "apply does not register the removed key again" 'key of operator carol was removed' apply
-check "it asks for no approval" test ! -e "$request"
-expect 6 "the dry run finds the profile" '"text": "[^"]*Profile extra is not in the file' apply --dry-run -o json
-expect 0 "which stays" extra.example q profile list
-expect 6 "a cluster that an old copy of the file lacks keeps its istiod" 'Node . of cluster remote is not in the file' \
-	with_file '/^  remote: /d; /^backup/d' apply --dry-run
-cp "$T/said" "$T/plan"
-check "so the plan signs nothing" no_match 'sign: ' "$T/plan"
-expect 1 "a mistyped trust domain is not rendered" 'rendered/ is for corp.example' with_file 's/^trust-domain: .*/trust-domain: corp.exmple/' apply
-expect 6 "later crl-urls are drift" 'root renew --crl-url' with_file 's|crl-urls: ..|crl-urls: [http://192.0.2.9/a.crl]|' apply --dry-run
-expect 6 "so is another size of the backups' claim" 'set backup.size to its 10Gi' with_file 's/10Gi/20Gi/' apply --dry-run
-must "the backup job is deleted" kubectl --context remote --namespace quorate-system delete cronjob quorate-backup
-expect 6 "which a run notices" '==> remote: give the chart' apply
-check "and repairs" kubectl --context remote --namespace quorate-system get cronjob quorate-backup
-expect 6 "under GitOps, values that have not arrived are waited for" 'let your GitOps controller sync .* to cluster primary' \
-	with_file 's/^install:/&\n  by: gitops/' apply
-must "a controller syncs one cluster" helm upgrade quorate "$T/reader/rendered/chart" --kube-context primary --namespace quorate-system \
-	--values "$T/reader/rendered/primary/values/quorate.yaml"
-expect 6 "which then counts as done" 'done +primary has the chart' with_file 's/^install:/&\n  by: gitops/' apply --dry-run
-must "the backup job's Secret is lost" kubectl --context remote --namespace quorate-system delete secret quorate-backup
-expect 6 "its operator must go first" 'Operator backup has another key .after quorate operator remove backup' apply
-
-# ---- New values, one node at a time ----
-
-image_of() { k "$1" GET /apis/apps/v1/namespaces/quorate-system/statefulsets/quorate | holds '.spec.template.spec.containers[0].image'; } # cluster
-expect 6 "a mistyped image reaches one node, and the next waits for it" 'the node in primary must be back first' \
-	with_file 's|registry.example/quorate|registry.example/quorat|; /^  south:/d; /^  north:/d' apply
-same "which keeps its image" registry.example/quorate "$(image_of remote | cut -d: -f1)"
 
 # ---- Never twice ----
 

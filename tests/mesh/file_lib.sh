@@ -37,6 +37,15 @@ apply() { # [option...]
 	reader_runs "quorate apply -f quorate.yaml $*"
 }
 
+edit() { sed -i "$1" "$T/reader/quorate.yaml"; } # what sed changes
+with_file() { # what sed changes, command...: in a copy of the file that is put back
+	local rc=0
+	cp "$T/reader/quorate.yaml" "$T/kept.yaml" && edit "$1" || return
+	"${@:2}" || rc=$?
+	cp "$T/kept.yaml" "$T/reader/quorate.yaml"
+	return "$rc"
+}
+
 # The company of these tests has no web server for its CRLs.
 # shellcheck disable=SC2034 # for the scripts
 HURRIED='s/^policy:$/&\n  issuer-settle: 0s/; s/^  chain:.*/&\n  crl-urls: []/'

@@ -1,0 +1,58 @@
+#!/bin/bash
+# `quorate apply` when the file, the log and the clusters have drifted apart: it reports what
+# it does not undo, repairs the chart, and gives new values to one node at a time.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+# shellcheck disable=SC2119 # network_new and peers_need get no option
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/page.sh
+. "$(dirname "$0")/page.sh"
+# shellcheck source=tests/mesh/file_lib.sh
+. "$(dirname "$0")/file_lib.sh"
+network_new
+peers_need
+world_new
+TUTORIAL=$ROOT/docs/tutorials/primary-remote.md
+NODE_ADDRESS=([primary]=$NET.101 [remote]=$NET.102)
+
+must "a reader has only the command" eval 'istio_images && reader_new && file_reader_new'
+must "the file is written, for one signature and a root of its own" typed 'trust-domain:' \
+	"/^  \(subject\|anchor\|chain\|crls\):/d; /signatures/d; /^monitoring/d; $HURRIED"
+for c in primary remote; do must "the cluster $c starts" cluster_new $c; done
+for who in alice bob carol; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
+expect 6 "the nodes are installed" 'install Istio in primary' installing apply
+
+# ---- Drift ----
+
+must "carol's key is removed by hand" q operator remove carol
+must "and a profile is added" q profile set extra --protocol vault --dns extra.example
+expect 6 "apply does not register the removed key again" 'key of operator carol was removed' apply
+expect 6 "the dry run finds the profile" '"text": "[^"]*Profile extra is not in the file' apply --dry-run -o json
+expect 0 "which stays" extra.example q profile list
+expect 6 "a cluster that an old copy of the file lacks keeps its istiod" 'Node . of cluster remote is not in the file' \
+	with_file '/^  remote: /d; /^backup/d' apply --dry-run
+cp "$T/said" "$T/plan"
+check "so the plan signs nothing" no_match 'sign: ' "$T/plan"
+expect 1 "a mistyped trust domain is not rendered" 'rendered/ is for corp.example' with_file 's/^trust-domain: .*/trust-domain: corp.exmple/' apply
+expect 6 "so is another size of the backups' claim" 'set backup.size to its 10Gi' with_file 's/10Gi/20Gi/' apply --dry-run
+must "the backup job is deleted" kubectl --context remote --namespace quorate-system delete cronjob quorate-backup
+expect 6 "which a run notices" '==> remote: give the chart' apply
+check "and repairs" kubectl --context remote --namespace quorate-system get cronjob quorate-backup
+expect 6 "under GitOps, values that have not arrived are waited for" 'let your GitOps controller sync .* to cluster primary' \
+	with_file 's/^install:/&\n  by: gitops/' apply
+must "a controller syncs one cluster" helm upgrade quorate "$T/reader/rendered/chart" --kube-context primary --namespace quorate-system \
+	--values "$T/reader/rendered/primary/values/quorate.yaml"
+expect 6 "which then counts as done" 'done +primary has the chart' with_file 's/^install:/&\n  by: gitops/' apply --dry-run
+must "the backup job's Secret is lost" kubectl --context remote --namespace quorate-system delete secret quorate-backup
+expect 6 "its operator must go first" 'Operator backup has another key .after quorate operator remove backup' apply
+
+# ---- New values, one node at a time ----
+
+image_of() { k "$1" GET /apis/apps/v1/namespaces/quorate-system/statefulsets/quorate | holds '.spec.template.spec.containers[0].image'; } # cluster
+expect 6 "a mistyped image reaches one node, and the next waits for it" 'the node in primary must be back first' \
+	with_file 's|registry.example/quorate|registry.example/quorat|' apply
+same "which keeps its image" registry.example/quorate "$(image_of remote | cut -d: -f1)"
+finish
