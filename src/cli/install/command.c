@@ -104,8 +104,8 @@ static enum code read_file(const char **path, struct buf *out, struct err *e)
 
 static enum code run(struct cli_args *a, struct err *e)
 {
-	static const char *const others[] = {"--context", "--passphrase-file",
-	    "--root-key-dir", "--assume-version", NULL};
+	static const char *const others[] = {
+	    "--context", "--root-key-dir", "--assume-version", NULL};
 	struct buf text = {0};
 	const char *path;
 	enum code rc = cli_need(a, "-f", &path, e);

@@ -32,7 +32,7 @@ f=$T/trust.yaml
 applies() { # text [option...]
 	printf '%b\n' "$1" >"$T/x.yaml" && q apply -f "$T/x.yaml" "${@:2}"
 }
-awk '/^```/ { on = /yaml/; next } on' "$(dirname "$0")/../../../docs/how-to/gitops.md" >"$f"
+awk '/^## / { here = /File format/ } /^```/ { on = here && /yaml/; next } on' "$(dirname "$0")/../../../docs/how-to/gitops.md" >"$f"
 foreign_cert "$T/robot"
 expect 0 "an auditor tries the page's file" 'Profile ingress is new' dry apply -f "$f"
 expect 0 "it is applied" 'ttl default from 1d to 12h' q apply -f "$f"

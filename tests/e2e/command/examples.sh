@@ -123,6 +123,7 @@ example "cluster set-jwks 1" "cluster add 1" "cluster set 1" "cluster set 2" "cl
 
 echo '{trust-domain: new.example, operators: {alice: {role: admin}}, nodes: {primary: {istiod: yes}}}' >quorate.yaml
 UNDER="QUORATE_IDENTITY=alice" example "operator setup 1"
+rm -r keys # a later example writes a file of that name
 WAS_RUN["apply 1"]=yes
 QUORATE_IDENTITY=alice check "apply 1 goes to the cluster" reaches_kubectl "apply 1"
 
