@@ -106,11 +106,12 @@ expect 0 "and cert show says so" 'is no longer trusted, because its root was rem
 # ---- More certificates than status reads ----
 
 must "no quota stops a flood" q policy set --quota-identity 0 --quota-cluster 0
-must "a flood" quorate-load --server "${ADDR[east]}:8443" --root admin/root.pem --count 20100 \
+# It reads whole pages of up to 1,000, so it may go that far beyond its limit.
+must "a flood" quorate-load --server "${ADDR[east]}:8443" --root admin/root.pem --count 21100 \
 	--token "$(token east shop flood --aud other)"
 expect 0 "status says what it has not read" 'ALARM .*not known which pods .* only the newest 20000' q status
 must "another namespace is dropped" q cluster set east --namespaces shop,bank
 expect 0 "and that it may have missed a workload" 'ALARM .*not known which workloads .* only the newest 20000' q status
-expect 0 "an issuer's cost is still counted" '^At least [0-9]+ valid certificates would stop working: .*shop/flood' q issuer revoke east --dry-run
+expect 0 "an issuer's cost is still counted" '^At least [0-9]+ valid certificates would stop working: shop/flood' q issuer revoke east --dry-run
 expect 4 "and a typo still finds its workload" 'Did you mean shop/flood' q revoke shop/flodo
 finish
