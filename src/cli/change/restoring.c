@@ -12,6 +12,7 @@
 #include "cli/session/audit.h"
 #include "cli/session/local.h"
 #include "cli/session/others.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
@@ -21,16 +22,6 @@
 #define COMMIT_MS 15000
 #define ASK_AGAIN_MS 1000
 #define CLOCK_AHEAD_MS 20000
-
-static const json_t *member_row(const json_t *status, uint64_t id)
-{
-	const json_t *rows = json_object_get(status, "members");
-
-	for (size_t i = 0; i < json_array_size(rows); i++)
-		if (output_number(json_array_get(rows, i), "id") == id)
-			return json_array_get(rows, i);
-	return NULL;
-}
 
 /* ---- Checks ---- */
 
@@ -43,7 +34,7 @@ enum code restoring_find(struct session *s, const struct ca_node *lost,
 
 	if (rc != E_OK)
 		return rc;
-	*row = member_row(status, lost->id);
+	*row = view_status_row(status, lost->id);
 	can = restorable_of(json_text(*row, "restorable"));
 	if (can == RESTORABLE_NO_COPY) {
 		if ((rc = others_add(s, status, "/v1/status", e)) != E_OK)
@@ -293,7 +284,7 @@ void restoring_tell_gap(FILE *f, struct session *s, const struct ca_restore *r)
 
 	if (session_get(s, "/v1/status", &status, NULL) != E_OK)
 		return;
-	row = member_row(status, r->lost);
+	row = view_status_row(status, r->lost);
 	(void)minute_text(from, output_string(row, "complete_until"));
 	(void)minute_text(until, output_string(row, "last_expiry"));
 	if (until[0] != '\0')

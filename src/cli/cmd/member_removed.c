@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/cmd/issuer_share.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
@@ -14,24 +15,11 @@
 #define LEAVE_MS 10000
 #define SIGNER_LEASE_S 3600 /* also with a shorter offline window */
 
-static const json_t *member_row(const json_t *status, uint64_t id)
-{
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		if (output_number(row, "id") == id)
-			return row;
-	}
-	return NULL;
-}
-
 /* Believes a node that has a quorum, and the removed one only that it has left.
  * True: no other node needs to be asked. */
 static bool take_status(struct member_removed *m, const json_t *status)
 {
-	const json_t *row = member_row(status, m->id);
+	const json_t *row = view_status_row(status, m->id);
 	bool own = output_number(status, "id") == m->id;
 
 	if ((!own && !json_is_true(json_object_get(status, "quorum"))) ||
@@ -96,7 +84,7 @@ static void signs_until(
 	/* A witness node signs nothing, and one that is cut off may know a
 	 * longer window.  The removal does not depend on this answer. */
 	if (session_get(s, "/v1/status", &status, &why) != E_OK ||
-	    (row = member_row(status, id)) == NULL)
+	    (row = view_status_row(status, id)) == NULL)
 		return;
 	known = output_string(row, "may_issue_until");
 	if (known[0] == '\0' || strcmp(known, out) > 0)

@@ -4,20 +4,11 @@
 
 #include "base/clock.h"
 #include "cli/install/install.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 
 enum progress { REMOVED, SERVING, STARTING, JOINING, SILENT };
-
-static const json_t *member_row(const json_t *status, uint64_t id)
-{
-	const json_t *rows = json_object_get(status, "members");
-
-	for (size_t i = 0; i < json_array_size(rows); i++)
-		if (output_number(json_array_get(rows, i), "id") == id)
-			return json_array_get(rows, i);
-	return NULL;
-}
 
 /* A node that was removed has been reported as drift. */
 static enum code progress_of(struct install *in, struct site *s,
@@ -34,7 +25,7 @@ static enum code progress_of(struct install *in, struct site *s,
 	    n->removed)
 		return rc;
 	*out = SERVING;
-	row = member_row(status, n->id);
+	row = view_status_row(status, n->id);
 	if (strcmp(output_string(row, "state"), "voter") != 0)
 		*out = JOINING;
 	else if (!json_is_true(json_object_get(row, "reachable")))
