@@ -35,12 +35,17 @@ check "init begins" wait_for 20 kubectl --context east -n quorate-system get sec
 pod_kill east quorated CONT
 check "it is killed before it has stored a key" not test -e "$T/safe" -o -e "$T/bob"
 
+sed "s|$T/admin|$T/colleague|" "$T/flaky/kubectl" | install -D /dev/stdin "$T/flaky/colleague/kubectl"
+expect 1 "a colleague's run loses the cluster after Genesis" 'connection lost' \
+	env PATH="$T/flaky/colleague:$PATH" "${init[@]/$T\/admin/$T/colleague}"
 expect 1 "the next run loses the cluster after Genesis" 'connection lost' \
 	env PATH="$T/flaky:$PATH" "${init[@]}" "${two[@]}"
 expect 1 "a repeat cannot ask for other administrators" '--administrator was not the same' \
 	"${init[@]}" "${two[@]}" --administrator "carol=$T/carol"
 expect 0 "the same command finishes" "$T/bob +.administrator bob" "${init[@]}" "${two[@]}"
 check "the node is ready" node_wait east
+expect 1 "a colleague who was interrupted is not told that the node is theirs" 'runs under another root' \
+	"${init[@]/$T\/admin/$T/colleague}"
 check "no operator directory has the root key" no_match -rl quorseal "$T/admin" "$T/bob"
 
 cd "$T" || exit 1

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/session/view.h"
+#include "json/json.h"
 
 enum code init_chart_ask(void *ctx, const uint8_t root_sha256[SHA256_LEN],
     struct join_request *out, struct buf *token, struct err *e)
@@ -26,6 +28,44 @@ enum code init_chart_ask(void *ctx, const uint8_t root_sha256[SHA256_LEN],
 	return rc;
 }
 
+/* A colleague may have founded on that node meanwhile.  init needs no route to
+ * the node, so only an answer under another root is an error. */
+static enum code check_root(
+    struct kube_node *k, struct span answer, struct err *e)
+{
+	const struct client_request r = {.method = "GET", .path = "/v1/bundle"};
+	struct client_answer bundle = {0};
+	struct join_token t = {0};
+	struct client *c = NULL;
+	char host[256], name[300];
+	const char *server = name;
+	json_t *founding = NULL;
+	struct err why = {0};
+	bool other =
+	    json_need_object(answer, &founding, &why) == E_OK &&
+	    join_token_parse(json_text(founding, "token"), &t, &why) == E_OK &&
+	    kube_node_host(k, host, &why) == E_OK &&
+	    server_name(
+		span_str(host), k->config.port_https, name, sizeof(name)) &&
+	    client_open(&c,
+		&(struct client_options){
+		    .servers = &server, .servers_n = 1, .root_sha256 = t.root},
+		&why) == E_OK &&
+	    client_call_at(c, 0, &r, &bundle, &why) == E_DENIED;
+
+	client_answer_free(&bundle);
+	client_close(c);
+	join_token_free(&t);
+	json_decref(founding);
+	return other
+		   ? err_set(e, E_CONFLICT,
+			 "the node in context %s runs under another root, so "
+			 "someone else has founded the trust domain; ask them "
+			 "to add you as an operator",
+			 k->kubectl.context)
+		   : E_OK;
+}
+
 enum code init_chart_hand_over(
     struct kube_node *k, const char *admin, struct err *e)
 {
@@ -33,7 +73,9 @@ enum code init_chart_hand_over(
 	enum code rc = datadir_get(admin, DATADIR_FOUNDING, &answer, e);
 
 	if (rc == E_OK)
-		rc = kube_node_answer(k, buf_span(&answer), e);
+		rc = kube_node_is_ready(k)
+			 ? check_root(k, buf_span(&answer), e)
+			 : kube_node_answer(k, buf_span(&answer), e);
 	if (rc == E_OK)
 		rc = datadir_drop(admin, DATADIR_FOUNDING, e);
 	buf_free(&answer);
