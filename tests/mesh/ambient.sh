@@ -185,6 +185,8 @@ check "not for the revoked ztunnel" is_refused '^status 7: .*revoked' two box
 check "nor for the revoked machine" is_refused '^status 7: .*revoked' one cart
 must "ztunnel's account is revoked" exits 4 q revoke istio-system/ztunnel --server "$(at west)"
 check "then no ztunnel is served" is_refused '^status 7: .*revoked' three cart
+expect 0 "a suspension says how to close the thief's tunnels" 'rollout restart daemonset/ztunnel' \
+	q issuer suspend east --force --yes --server "$(at west)"
 
 check "that was the page, in its order" all_typed "$PAGE" Install
 finish

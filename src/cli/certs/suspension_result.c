@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/suspension.h"
 #include "cli/change/change.h"
@@ -233,6 +234,34 @@ static void print_block_advice(FILE *f, const struct round *r)
 		    cluster);
 }
 
+/* E_EXISTS: a ztunnel has asked for one of them. */
+static enum code find_ztunnel(void *arg, json_t *certs, struct err *e)
+{
+	(void)arg;
+	for (size_t i = 0; i < json_array_size(certs); i++)
+		if (output_string(json_array_get(certs, i), "agent_name")[0] !=
+		    '\0')
+			return err_set(e, E_EXISTS, "the mesh has a ztunnel");
+	return E_OK;
+}
+
+/* ztunnel closes a tunnel only if a CRL lists the peer's certificate. */
+static void print_ambient_advice(FILE *f, struct session *s)
+{
+	struct err why = {0};
+	bool partial;
+
+	if (cutoff_each(s, &(struct ca_select){0}, find_ztunnel, NULL, &partial,
+		&why) == E_EXISTS)
+		(void)fputs(
+		    "ztunnel keeps the tunnels that a thief has open. To "
+		    "close them, and all other connections of ambient "
+		    "pods, run in each healthy cluster: kubectl "
+		    "--namespace istio-system rollout restart "
+		    "daemonset/ztunnel\n",
+		    f);
+}
+
 static void print_next(FILE *f, const struct round *r)
 {
 	if (count_at_least(r, UNPUBLISHED) < json_array_size(r->members) &&
@@ -264,6 +293,8 @@ static enum code tell(struct cli_args *a, struct round *r, struct err *e)
 		print_next(a->out, r);
 		suspension_warn(a->out, r->v, c);
 		(void)fflush(a->out);
+		if (!is_lift(r))
+			print_ambient_advice(a->out, r->s);
 	}
 	if (!is_lift(r) && suspension_pods(r->s, c, &pods, &why) != E_OK) {
 		(void)err_wrap(&why, why.code,
