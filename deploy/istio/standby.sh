@@ -3,6 +3,7 @@
 # `quorate apply` writes this script, and what it needs, to rendered/REMOTE/standby.
 #
 #   standby.sh save    copy the primary's Istio objects and Helm values to a Secret in the remote
+#   standby.sh check   print "current" if that Secret is, and "stale" if it is not
 #   standby.sh fetch   copy them from there to saved/REMOTE, as save and start also do
 #   standby.sh start   load those objects into the remote, and start istiod there
 #   standby.sh stop    return to the primary's istiod, and remove the copy
@@ -49,10 +50,9 @@ check_ready() {
 		fail "the node in $remote_name runs quorate $runs, but rendered/chart is another version"
 }
 
-# The files can have secrets, such as API keys in an EnvoyFilter, so Git must not get them.
-# In the remote, whoever is on call finds the newest ones.  It prints whether they have changed.
-save() {
-	local runs objects of_primary of_remote all had
+# Sets `all` to the files as they are now, and `had` to the saved ones.
+collect() {
+	local runs objects of_primary of_remote
 	runs=$(remote get deployment istiod --ignore-not-found --output name)
 	[ -z "$runs" ] || fail "the standby runs, so the saved files stay as they are"
 	of_primary=$(values "$primary_context")
@@ -61,17 +61,25 @@ save() {
 	all=$(printf '%s\n' "$of_primary" "$of_remote" "$objects" |
 		jq -cSs '{"istiod-primary": .[:1], "istiod-remote": .[1:2], "mesh": .[2:]}')
 	had=$(stored)
+}
+check() {
+	collect
+	if [ "$all" = "$had" ]; then echo current; else echo stale; fi
+}
+
+# The files can have secrets, such as API keys in an EnvoyFilter, so Git must not get them.
+# In the remote, whoever is on call finds the newest ones.
+save() {
+	collect
 	if [ "$all" = "$had" ]; then
 		echo "The saved files are current."
-	elif [ "${DRY_RUN-}" = yes ]; then
-		echo "The saved files are missing or out of date."
 	else
 		gzip -9n <<<"$all" |
 			store create secret generic quorate-standby --from-file saved.json.gz=/dev/stdin --dry-run=client --output json |
 			store apply --server-side --field-manager standby --filename - >/dev/null
 		echo "Saved the files in the Secret quorate-standby of $remote_name."
 	fi
-	[ "${DRY_RUN-}" = yes ] || unpack "$all"
+	unpack "$all"
 }
 stored() {
 	local packed
@@ -139,9 +147,9 @@ stop() {
 }
 
 case $#:${1-} in
-1:save | 1:fetch | 1:start | 1:stop) "$1" ;;
+1:save | 1:check | 1:fetch | 1:start | 1:stop) "$1" ;;
 *)
-	echo "usage: $0 save|fetch|start|stop" >&2
+	echo "usage: $0 save|check|fetch|start|stop" >&2
 	exit 2
 	;;
 esac

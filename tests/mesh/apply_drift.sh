@@ -22,11 +22,16 @@ must "a reader has only the command" eval 'istio_images && reader_new && file_re
 must "the file is written, for one signature and a root of its own" typed 'trust-domain:' \
 	"/^  \(subject\|anchor\|chain\|crls\):/d; /signatures/d; /^monitoring/d; $HURRIED"
 for c in primary remote; do must "the cluster $c starts" cluster_new $c; done
-for who in alice bob carol; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
+for who in alice bob carol dave; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
 expect 6 "the nodes are installed" 'install Istio in primary' installing apply
 
 # ---- Drift ----
 
+expect 1 "a mistyped value of the chart is found in a dry run" 'quorate.yaml:[0-9]+: the chart has no value repositroy: did you mean repository' \
+	with_file 's/repository:/repositroy:/' apply --dry-run
+expect 6 "another role comes with its command" 'quorate operator add carol --pubkey keys/carol.pub --role revoker,auditor' \
+	with_file "s/role: revoker/role: 'revoker,auditor'/" apply --dry-run
+check "which works" reader_runs 'quorate operator add carol --pubkey keys/carol.pub --role revoker,auditor'
 must "carol's key is removed by hand" q operator remove carol
 must "and a profile is added" q profile set extra --protocol vault --dns extra.example
 expect 6 "apply does not register the removed key again" 'key of operator carol was removed' apply
@@ -46,6 +51,11 @@ expect 6 "under GitOps, values that have not arrived are waited for" 'let your G
 must "a controller syncs one cluster" helm upgrade quorate "$T/reader/rendered/chart" --kube-context primary --namespace quorate-system \
 	--values "$T/reader/rendered/primary/values/quorate.yaml"
 expect 6 "which then counts as done" 'done +primary has the chart' with_file 's/^install:/&\n  by: gitops/' apply --dry-run
+must "it syncs the other" helm upgrade quorate "$T/reader/rendered/chart" --kube-context remote --namespace quorate-system \
+	--values "$T/reader/rendered/remote/values/quorate.yaml"
+must "the backup job is deleted there" kubectl --context remote --namespace quorate-system delete cronjob quorate-backup
+expect 6 "which is noticed under GitOps too" 'let your GitOps controller sync .* to cluster remote' \
+	with_file 's/^install:/&\n  by: gitops/' apply
 must "the backup job's Secret is lost" kubectl --context remote --namespace quorate-system delete secret quorate-backup
 expect 6 "its operator must go first" 'Operator backup has another key .after quorate operator remove backup' apply
 

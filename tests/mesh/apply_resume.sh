@@ -73,7 +73,7 @@ expect 6 "each operator is asked for a key" 'operator setup carol' apply
 must "alice makes hers" typed 'operator setup'
 expect 1 "she cannot make bob's too" 'has the key of alice; bob runs this command on their own machine' \
 	typed 'operator setup' s/alice/bob/
-for who in bob carol; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
+for who in bob carol dave; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
 expect 6 "with two signatures, the root key needs a place of its own" 'no administrator can use alone' apply
 expect 1 "which is not in the repository" 'must not be committed' apply --root-key-dir safe
 expect 1 "a syntax error is named with its line" 'quorate.yaml:[0-9]+: ' with_file 's/{istiod: yes}/{istiod: yes/' apply --root-key-dir "$T/safe"
@@ -96,7 +96,7 @@ expect 1 "so far, no cluster was changed" NotFound kubectl --context primary get
 
 must "mallory has a key" with_file 's/^  bob:.*/&\n  mallory: {role: admin}/' as mallory typed 'operator setup' s/alice/mallory/
 edit 's/^  bob:.*/&\n  mallory: {role: admin}/'
-expect 6 "killed after every step, it comes to wait for a signer" '1 of bob, mallory must sign' installing killed_after_every_step
+expect 6 "killed after every step, it comes to wait for a signer" '1 of bob, dave, mallory must sign' installing killed_after_every_step
 check "it was killed at more than 15 steps" test "$(wc -l <"$T/announced")" -gt 15
 check "the file has the root's hash" grep "sha256: \"$(openssl x509 -in "$T/admin/root.pem" -outform DER | sha256sum | cut -c-64)\"" "$file"
 cp "$request" "$T/waiting.pem"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# docs/tutorials/primary-remote.md, as its three operators type it: a corporate root, two
+# docs/tutorials/primary-remote.md, as its operators type it: a corporate root, two
 # signatures and a standby, from one file to a mesh that refuses a revoked workload.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # variables of jq
@@ -28,16 +28,21 @@ must "a reader has the charts and images" remote_reader_new
 must "and nothing of quorate but its command" file_reader_new
 must "the file is written" typed 'trust-domain:' \
 	"$HURRIED; s/^    image:/    config: {outside: {crl_interval_s: 0}, stop: {wait_ms: 0}}\n&/"
-for who in alice bob carol; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
+for who in alice bob carol dave; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
 expect 6 "the request goes out before a cluster exists" 'Waiting: the corporate CA must sign pki/mesh-ca.csr' typed root-key-dir
+cp "$T/said" "$T/requested"
+check "and nothing is warned of" no_match -i warning "$T/requested"
 must "the company answers" company_answers
 for c in primary remote; do
 	must "the cluster $c starts" cluster_new $c
 	must "it has the Prometheus Operator's CRDs" prometheus_crds $c
 done
 expect 6 "the plan states what the mesh's settings cost" 'drain its inbound' apply --dry-run
-expect 6 "the nodes are installed, and bob is asked" 'Waiting: bob must sign approval.pem' installing typed 'installs the nodes'
+expect 6 "the nodes are installed, and bob is asked" 'Waiting: 1 of bob, dave must sign approval.pem' installing typed 'installs the nodes'
+expect 1 "carol is told who signs" 'carol is not an administrator' as carol typed 'quorate sign' 's/ --yes//'
 expect 0 "bob is told that the result matches his file" 'matches quorate.yaml, and has no other operator' as bob typed 'quorate sign'
+cp "$T/said" "$T/signed"
+check "he gets no table of what it has compared" no_match 'covers these fields' "$T/signed"
 expect 6 "the next run waits for Istio" 'install Istio in remote with the profile remote' typed 'submits the approval'
 must "carol completes her directory" as carol reader_runs 'quorate operator setup carol -f quorate.yaml'
 same "one approval has admitted everything" 1 "$(q audit -o json | holds '[.[] | select(.by | length > 1).index] | unique | length')"

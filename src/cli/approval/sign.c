@@ -218,7 +218,8 @@ static enum code show_and_sign(struct cli_args *a, struct request *r,
 	if (yes && (rc = add_signature(
 			r, a->session, a->operands[0], real, e)) == E_OK)
 		rc = tell_signed(a, r, word, true, e);
-	if (words)
+	/* The comparison with the file has read the tables for the signer. */
+	if (words && (!cli_flag(a, "-f") || cli_flag(a, "--verbose")))
 		review_print_tables(a->out, a->session, r, all_said);
 	if (words &&
 	    rc == E_OK) /* r may have a signature that the file lacks */
@@ -275,6 +276,28 @@ static enum code sign(struct cli_args *a, struct domain_file *f, struct err *e)
 	return rc;
 }
 
+/* The nodes would only say that they do not know the key of such a person, whom
+ * the request may be about to add. */
+static enum code check_role(
+    const struct domain_file *f, const char *dir, struct err *e)
+{
+	struct buf spki = {0};
+	enum code rc = directory_spki(dir, &spki, e);
+
+	for (size_t i = 0; rc == E_OK && i < f->operators_n; i++) {
+		const struct domain_operator *o = &f->operators[i];
+
+		if ((o->roles & CA_ROLE_ADMIN) == 0 &&
+		    span_eq(buf_span(&o->spki), buf_span(&spki)))
+			rc = err_set(e, E_DENIED,
+			    "%s is not an administrator in %s, so one of "
+			    "those must sign this request",
+			    o->name, f->path);
+	}
+	buf_free(&spki);
+	return rc;
+}
+
 /* A signer who has only made a key gets the rest of their directory here. */
 static enum code run(struct cli_args *a, struct err *e)
 {
@@ -287,7 +310,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (cli_flag(a, "-f") && (rc = domain_file_read(&f, a, e)) == E_OK &&
 	    (rc = domain_read_keys(f, a, e)) == E_OK &&
 	    (rc = directory_find(f, a, dir, e)) == E_OK &&
-	    directory_has_key(dir))
+	    directory_has_key(dir) && (rc = check_role(f, dir, e)) == E_OK)
 		rc = directory_complete(f, a, dir, e);
 	if (rc == E_OK)
 		rc = sign(a, f, e);

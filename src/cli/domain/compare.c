@@ -8,6 +8,8 @@
 
 #include "ca/apply/key_place.h"
 #include "ca/model/words.h"
+#include "cli/domain/directory.h"
+#include "cli/term/shell_word.h"
 
 struct comparing {
 	struct differences *d;
@@ -115,6 +117,20 @@ static void compare_root_key(struct comparing *c)
 
 /* ---- Operators ---- */
 
+static void tell_role(struct comparing *c, const struct domain_operator *o,
+    const struct ca_operator *is)
+{
+	char had[WORDS_MAX], wanted[WORDS_MAX], key[PATH_MAX] = "";
+
+	c->failed |= domain_key_path(c->f, o, key, NULL) != E_OK;
+	say(c, c->d->drift,
+	    "Operator %s has the role %s (quorate operator add %s --pubkey %s "
+	    "--role %s)",
+	    o->name, words_text(role_words, is->roles, had), o->name,
+	    o->spki.len > 0 && o != &c->f->backup.op ? SHELL_WORD(key) : "FILE",
+	    words_text(role_words, o->roles, wanted));
+}
+
 static void compare_operator(
     struct comparing *c, const struct domain_operator *o)
 {
@@ -137,10 +153,7 @@ static void compare_operator(
 		    "remove %s, apply adds the new one)",
 		    o->name, o->name);
 	else if (named->roles != o->roles)
-		say(c, c->d->drift,
-		    "Operator %s has the role %s (quorate operator add changes "
-		    "it)",
-		    o->name, words_text(role_words, named->roles, roles));
+		tell_role(c, o, named);
 }
 
 static void compare_operators(struct comparing *c)

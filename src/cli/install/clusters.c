@@ -401,9 +401,8 @@ static enum code install_chart(
 	} else if (is_pending(release)) {
 		install_say(in, STEP_ASK,
 		    "Helm is changing the release in %s, or was killed while "
-		    "it "
-		    "did; in that case, delete its record of the unfinished "
-		    "change",
+		    "it did; in that case, delete its record of the "
+		    "unfinished change",
 		    s->n->name);
 		install_next(in,
 		    "kubectl --context %s --namespace " DOMAIN_NAMESPACE
@@ -437,7 +436,7 @@ static enum code is_synced(
 	*is = span_eq_str(
 	    buf_span(&digest), output_string(values, "valuesDigest"));
 	buf_free(&digest);
-	return rc;
+	return rc == E_OK && *is ? has_parts(s, values, is, e) : rc;
 }
 
 static enum code await_sync(

@@ -451,11 +451,9 @@ static void tell_unreached(struct install *in)
 	else
 		install_say(in, STEP_BLOCKED,
 		    "the trust domain exists, but cannot be read: %s. Check "
-		    "that this "
-		    "machine reaches the nodes' port 8444. If a node has lost "
-		    "its "
-		    "volume, follow docs/runbooks/lost-volume.md, and if all "
-		    "have, " RECOVERY,
+		    "that this machine reaches the nodes' port 8444. If a "
+		    "node has lost its volume, follow "
+		    "docs/runbooks/lost-volume.md, and if all have, " RECOVERY,
 		    in->unreached.text);
 	halt(in);
 }

@@ -122,6 +122,10 @@ struct enforcement_file {
 };
 bool install_enforces(
     const struct domain_file *f, size_t i, struct enforcement_file *out);
+/* known_values.c: E_INVAL if the file has a value that this command's chart
+ * does not know. */
+enum code install_check_values(
+    const struct install *in, struct err *e) MUST_CHECK;
 /* backup.c: sets the key of the backup job's auditor, which it creates. */
 enum code install_backup_key(struct install *in, struct err *e) MUST_CHECK;
 

@@ -148,6 +148,8 @@ static void put_chart(struct rendering *r)
 		    "and stays as it is");
 		return;
 	}
+	if (r->rc == E_OK)
+		r->rc = install_check_values(r->in, r->e);
 	for (const struct deploy_file *d = deploy_files; d->path != NULL; d++)
 		if (strncmp(d->path, CHART, strlen(CHART)) == 0)
 			put(r, "chart", d->path + strlen(CHART), d->text);
@@ -247,8 +249,8 @@ static enum code check_same_name(const struct install *in, struct err *e)
 	if (had[0] != '\0' && strcmp(had, in->f->trust_domain) != 0)
 		rc = err_set(e, E_CONFLICT,
 		    "%s names the trust domain %s, but rendered/ is for "
-		    "%.255s, "
-		    "and a trust domain cannot be renamed; correct the file",
+		    "%.255s, and a trust domain cannot be renamed; correct the "
+		    "file",
 		    in->f->path, in->f->trust_domain, had);
 	json_decref(values);
 	buf_free(&text);

@@ -8,35 +8,51 @@
 
 #define SCRIPT "standby/standby.sh"
 
-/* It runs only a script that is this command's own.  Sets *current unless that
- * has saved, or would. */
-static enum code save(struct install *in, const struct site *s,
-    const char *script, bool *current, struct err *e)
+/* said: may be NULL. */
+static enum code run_script(struct install *in, const struct site *s,
+    const char *script, const char *verb, struct buf *said, struct err *e)
 {
-	struct buf said = {0};
-	struct kubectl_process p = {.out = &said};
-	enum code rc = E_OK;
+	struct kubectl_process p = {.out = said};
+	enum code rc;
 
 	if (setenv("PRIMARY_CONTEXT", in->sites[0].n->context, 1) != 0 ||
-	    setenv("REMOTE_CONTEXT", s->n->context, 1) != 0 ||
-	    setenv("DRY_RUN", in->dry ? "yes" : "no", 1) != 0)
-		rc = err_nomem(e);
-	if (rc == E_OK && (!in->dry || in->rendered))
-		rc = kubectl_process_run(&p,
-		    (const char *const[]){"bash", "--", script, "save", NULL},
-		    e);
-	*current =
-	    span_eq_str(buf_span(&said), "The saved files are current.\n");
+	    setenv("REMOTE_CONTEXT", s->n->context, 1) != 0)
+		return err_nomem(e);
+	rc = kubectl_process_run(
+	    &p, (const char *const[]){"bash", "--", script, verb, NULL}, e);
 	kubectl_process_free(&p);
-	buf_free(&said);
 	return rc;
+}
+
+/* It runs only a script that is this command's own. */
+static enum code save(
+    struct install *in, const struct site *s, const char *script, struct err *e)
+{
+	struct buf said = {0};
+	enum code rc = !in->dry || in->rendered
+			   ? run_script(in, s, script, "check", &said, e)
+			   : E_OK;
+	bool current = span_eq_str(buf_span(&said), "current\n");
+
+	buf_free(&said);
+	if (rc != E_OK)
+		return rc;
+	if (current)
+		install_say(in, STEP_DONE, "%s has the standby's current files",
+		    s->n->name);
+	else
+		(void)install_do(in,
+		    "%s: save the standby's files, Secret quorate-standby",
+		    s->n->name);
+	return in->dry ? E_OK
+		       : run_script(in, s, script, current ? "fetch" : "save",
+			     NULL, e);
 }
 
 static enum code keep_current(struct install *in, struct site *s, struct err *e)
 {
 	char script[PATH_MAX];
 	struct err why = {0};
-	bool current = false;
 	enum code rc = install_rendered(in, s->n->name, SCRIPT, script, e);
 
 	if (rc != E_OK)
@@ -48,18 +64,11 @@ static enum code keep_current(struct install *in, struct site *s, struct err *e)
 		    "the istiod in %s is back",
 		    s->n->name, in->sites[0].n->name);
 		install_next(in, "%s stop", SHELL_WORD(script));
-	} else if (save(in, s, script, &current, &why) != E_OK) {
+	} else if (save(in, s, script, &why) != E_OK) {
 		install_say(in, STEP_BLOCKED,
 		    "the files of the standby in %s cannot be saved: %s",
 		    s->n->name, why.text);
 		install_next(in, "%s save", SHELL_WORD(script));
-	} else if (current) {
-		install_say(in, STEP_DONE, "%s has the standby's current files",
-		    s->n->name);
-	} else {
-		(void)install_do(in,
-		    "%s: save the standby's files, Secret quorate-standby",
-		    s->n->name);
 	}
 	return E_OK;
 }

@@ -136,7 +136,25 @@ static enum code take_values(const struct cli_option *o,
 	return blank ? check_empty(o, e) : E_OK;
 }
 
-static enum code as_option(const struct cli_command *family, const char *key,
+/* A bare number is seconds, and `offline-window: 72` hardly means that.  Files
+ * of settings have always accepted it. */
+static enum code check_unit(const struct declared *d,
+    const struct cli_option *o, const struct yaml_value *v, struct err *e)
+{
+	const char *text = text_of(v);
+
+	if (!d->has_others || o->arg == NULL ||
+	    strcmp(o->arg, "DURATION") != 0 || text == NULL ||
+	    text[strspn(text, "0123456789")] != '\0' ||
+	    text[strspn(text, "0")] == '\0')
+		return E_OK;
+	return err_set(e, E_INVAL,
+	    "%s: give the duration a unit, as in %.20sh or %.20ss", o->name + 2,
+	    text, text);
+}
+
+static enum code as_option(const struct declared *d,
+    const struct cli_command *family, const char *key,
     const struct yaml_value *v, struct cli_args *a, struct err *e)
 {
 	struct near near = {.word = key};
@@ -146,8 +164,11 @@ static enum code as_option(const struct cli_command *family, const char *key,
 		if (strcmp(o->name, "--dry-run") == 0)
 			continue;
 		if (strcmp(o->name + 2, key) == 0)
-			return take_values(cli_option_meant(o), v,
-			    family == cli_cluster ? "" : "none", a, e);
+			return check_unit(d, cli_option_meant(o), v, e) != E_OK
+				   ? E_INVAL
+				   : take_values(cli_option_meant(o), v,
+					 family == cli_cluster ? "" : "none", a,
+					 e);
 		near_try(&near, o->name + 2);
 	}
 	return err_set(
@@ -179,7 +200,7 @@ static enum code policy_key(struct declared *d, const char *key,
     const struct yaml_value *v, struct err *e)
 {
 	struct cli_args a = {0};
-	enum code rc = as_option(cli_policy, key, v, &a, e);
+	enum code rc = as_option(d, cli_policy, key, v, &a, e);
 
 	return rc == E_OK
 		   ? policy_options(&a, &last(d)->command.u.set_policy, e)
@@ -192,7 +213,7 @@ static enum code cluster_key(struct declared *d, const char *key,
 	struct ca_cluster *c = &last(d)->command.u.set_cluster;
 	struct cli_args a = {0};
 	char path[PATH_MAX];
-	enum code rc = as_option(cli_cluster, key, v, &a, e);
+	enum code rc = as_option(d, cli_cluster, key, v, &a, e);
 
 	if (rc == E_OK && cli_flag(&a, "--jwks")) {
 		rc = declared_beside(d->path, cli_value(&a, "--jwks"), path, e);
@@ -284,7 +305,7 @@ static enum code profile_flag(struct declared *d, const char *key,
 
 	if (strcmp(key, "not-for-istio") != 0)
 		return E_OK;
-	rc = as_option(cli_profile, key, v, &a, e);
+	rc = as_option(d, cli_profile, key, v, &a, e);
 	last(d)->not_for_istio = a.options_n > 0;
 	return rc;
 }
@@ -297,7 +318,7 @@ static enum code profile_key(struct declared *d, const char *key,
 
 	if (strcmp(key, "clients") == 0)
 		return each_pair(d, v, take_client, e);
-	rc = as_option(cli_profile, key, v, &a, e);
+	rc = as_option(d, cli_profile, key, v, &a, e);
 	if (last(d)->not_for_istio)
 		a.options[a.options_n++].name = "--not-for-istio";
 	return rc == E_OK

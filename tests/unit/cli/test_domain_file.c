@@ -78,6 +78,8 @@ TEST(each_mistake_is_named_with_its_line)
 	    {HEAD EAST "policy: {admin-signatures: 2}",
 		"policy: admin_signatures must be"},
 	    {HEAD EAST "policy: {recovery-cluster: west}", "one of the nodes"},
+	    {HEAD EAST "policy:\n  offline-window: 72",
+		":4: offline-window: give the duration a unit, as in 72h"},
 	    {HEAD EAST "profiles:\n  a: {dsn: x}", ":4: unknown key dsn"},
 	};
 
