@@ -23,12 +23,13 @@ arch_use() { # amd64|arm64
 	[ "$ARCH" = "$(dpkg --print-architecture)" ] || BUILT=$B/$ARCH SYSROOT=$(realpath "$B/$ARCH/sysroot")
 }
 
-# Sets UPGRADES to a folder with these packages of Debian 13 and their dependencies, which
-# then replace those of Debian 12.  A later Debian needs none.
-arch_upgrade() { # package...
+# Sets UPGRADES to a folder with Debian 13's OpenSSL and its dependencies, which then replace
+# those of Debian 12.  OpenSSL 3.5 has X25519MLKEM768, the only group of Istio's
+# COMPLIANCE_POLICY=pqc.  A later Debian needs none.
+arch_upgrade() {
 	grep -qx VERSION_CODENAME=bookworm /etc/os-release || return 0
 	UPGRADES=$(realpath -m "$B/upgrades-$ARCH")
-	UPGRADE=yes deploy/sysroot.sh "$UPGRADES" "$ARCH" "$@"
+	UPGRADE=yes deploy/sysroot.sh "$UPGRADES" "$ARCH" libssl3t64
 }
 
 # Prints the folder below which that file is; nothing for this machine's own.

@@ -102,8 +102,7 @@ archive() { # file descriptor
 mkdir "$work/all.oci"
 for arch; do
 	arch_use "$arch"
-	# OpenSSL 3.5 has X25519MLKEM768, the only group of Istio's COMPLIANCE_POLICY=pqc.
-	arch_upgrade libssl3t64
+	arch_upgrade
 	root=$work/$arch layout=$work/$arch.oci
 	fill_root
 	manifest=$(image | tee -a "$work/images")

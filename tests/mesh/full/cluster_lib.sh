@@ -28,6 +28,7 @@ VERSION=$(sed -n 's/^VERSION := //p' "$ROOT/Makefile")
 # The script starts again as the first process of a PID namespace, so that every
 # container ends with it.
 full_world_new() {
+	[ -n "${QUORATE_NETWORK-}" ] || image_packages_fetch || exit
 	network_new --pid --fork --kill-child --mount-proc
 	trap 'exit 143' HUP INT TERM # a first process ignores signals without a handler
 	peers_need kubelet
@@ -62,11 +63,17 @@ logs_show() {
 
 # ---- Images ----
 
+# What the image takes from another release of Debian, while there is a network.
+image_packages_fetch() {
+	# shellcheck disable=SC2016 # that shell expands it
+	online env -C "$ROOT" B="$B" bash -ec '. deploy/arch.sh; arch_use "$(dpkg --print-architecture)"; arch_upgrade'
+}
+
 # As `make image` does in that tree, for this architecture.
 image_build() { # source-tree build-folder version
-	local d=$T/images/$3
-	mkdir -p "$d" && ln -s "$2/bin" "$d/bin" &&
-		"$1/deploy/image.sh" "$d" "$3" "$(dpkg --print-architecture)" &&
+	local d=$T/images/$3 arch
+	arch=$(dpkg --print-architecture) && mkdir -p "$d" && ln -s "$2/bin" "$2/upgrades-$arch" "$d" &&
+		"$1/deploy/image.sh" "$d" "$3" "$arch" &&
 		mv "$d/quorate-$3.oci.tar" "$T/images"
 }
 
