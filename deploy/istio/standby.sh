@@ -31,18 +31,34 @@ store() { kubectl --context "$remote_context" --namespace quorate-system "$@"; }
 values() { helm get values istiod --kube-context "$1" --namespace istio-system --output json | jq -S .; }
 rules() { "$1" get authorizationpolicy quorate-deny --ignore-not-found --output 'jsonpath={.spec}'; }
 
-upgrade_istio() { # release chart option...
-	helm upgrade "$1" "$ISTIO_HOME/manifests/charts/$2" --kube-context "$remote_context" \
-		--namespace istio-system "${@:3}" >/dev/null
+# Helm 4 otherwise refuses to change what Flux has installed.  Helm 3 has no such option.
+upgrade() { # namespace release chart option...
+	local force=()
+	[[ $(helm upgrade --help) != *--force-conflicts* ]] || force=(--force-conflicts)
+	helm upgrade "$2" "$3" --kube-context "$remote_context" --namespace "$1" "${force[@]}" "${@:4}" >/dev/null
 }
-upgrade_node() { # values
-	helm upgrade quorate "$here/../../chart" --kube-context "$remote_context" \
-		--namespace quorate-system --reuse-values --set "$1" >/dev/null
+upgrade_istio() { upgrade istio-system "$1" "$ISTIO_HOME/manifests/charts/$2" "${@:3}"; } # release chart option...
+upgrade_node() { upgrade quorate-system quorate "$here/../../chart" --reuse-values --set "$1"; } # values
+
+need_release() {
+	helm status quorate --kube-context "$remote_context" --namespace quorate-system >/dev/null ||
+		fail "a standby needs the Helm release quorate in $remote_name, and Argo CD creates none"
+}
+
+# Istio 1.27's remote profile has an Endpoints object, and Helm does not take over the one that
+# Kubernetes keeps for the standby's Service.
+free_endpoints() {
+	grep -qrx 'kind: Endpoints' "$ISTIO_HOME/manifests/charts/istio-control/istio-discovery/templates" || return 0
+	remote patch service istiod --type merge --patch '{"spec": {"selector": null}}'
+	remote delete endpoints istiod --ignore-not-found
+	remote delete endpointslices --selector \
+		kubernetes.io/service-name=istiod,endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io
 }
 
 # Helm would otherwise change the node's version too.
 check_ready() {
 	local runs
+	need_release
 	[ -d "${ISTIO_HOME-}/manifests/charts" ] ||
 		fail "set ISTIO_HOME to the directory of the installed Istio release"
 	runs=$(store get configmap quorate --output 'jsonpath={.metadata.labels.app\.kubernetes\.io/version}')
@@ -55,6 +71,7 @@ collect() {
 	local runs objects of_primary of_remote
 	runs=$(remote get deployment istiod --ignore-not-found --output name)
 	[ -z "$runs" ] || fail "the standby runs, so the saved files stay as they are"
+	need_release
 	of_primary=$(values "$primary_context")
 	of_remote=$(values "$remote_context")
 	objects=$(primary get istio-io --all-namespaces --output json | jq -S -f "$here/standby.jq")
@@ -137,6 +154,7 @@ stop() {
 		($ours | denied) - ($theirs | denied) == []' >/dev/null ||
 		fail "$primary_name lacks deny rules that $remote_name enforces, so nothing was changed;" \
 			"see quorate status and quorate blocked"
+	free_endpoints
 	upgrade_istio istiod istio-control/istio-discovery --values "$saved/istiod-remote.json"
 	remote wait --timeout=5m --for=delete pod --selector app=istiod
 	upgrade_node istiod=false,denyRules.enabled=false

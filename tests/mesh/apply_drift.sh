@@ -23,7 +23,35 @@ must "the file is written, for one signature and a root of its own" typed 'trust
 	"/^  \(subject\|anchor\|chain\|crls\):/d; /signatures/d; /^monitoring/d; $HURRIED"
 for c in primary remote; do must "the cluster $c starts" cluster_new $c; done
 for who in alice bob carol dave; do must "$who makes a key" as $who typed 'operator setup' "s/alice/$who/"; done
-expect 6 "the nodes are installed" 'install Istio in primary' installing apply
+must "a third context leads to the primary" kubectl config set-context twin --cluster primary --user primary
+expect 1 "which is noticed" 'the contexts primary and twin lead to the same cluster' apply --context remote=twin
+check "before anything is created" fails_with NotFound kubectl --context primary get namespace quorate-system
+expect 1 "a first installation fails on a value" 'cluster primary: .*a label' with_file 's/^    image:/    podLabels: {owner: a label}\n&/' apply
+expect 6 "without it, the nodes are installed" 'install Istio in primary' installing apply
+
+must "an empty cluster starts" cluster_new south
+expect 1 "it is not taken for the cluster of a node that runs" 'remote is running, but not in the cluster of context south' \
+	apply --context remote=south
+check "and stays empty" fails_with NotFound kubectl --context south get namespace quorate-system
+
+# ---- Values and objects of the chart ----
+
+ours() { kubectl --context remote --namespace quorate-system "$@"; }
+value_of() { helm get values quorate --kube-context remote --namespace quorate-system -o json | jq -c "$1"; } # jq-expression
+must "a value is set by hand" helm upgrade quorate "$T/reader/rendered/chart" --kube-context remote --namespace quorate-system \
+	--reuse-values --set global.byHand=1
+expect 6 "the file gives another" '==> remote: give the chart' with_file 's/^  remote: {/&values: {networkPolicy: false}, /' apply
+check "which has its effect" fails_with NotFound ours get networkpolicy quorate
+expect 6 "a dry run notices that the file has lost it" 'do +remote: give the chart its new values, without networkPolicy' apply --dry-run
+expect 6 "a run takes it out" '==> remote: give the chart' apply
+check "so that the default applies" ours get networkpolicy quorate
+same "the value from Helm stays" 1 "$(value_of .global.byHand)"
+must "an object is changed by hand" ours patch poddisruptionbudget quorate --type merge --patch '{"metadata": {"labels": {"app.kubernetes.io/name": "other"}}}'
+must "and another is deleted" ours delete networkpolicy quorate
+expect 1 "Helm's conflict comes with a command" 'helm upgrade .*--force-conflicts' apply
+check "which puts both right" reader_runs "$(grep -o 'helm upgrade.*' "$T/said")"
+expect 6 "so that nothing is left to do" 'done +remote has the chart' apply --dry-run
+check "a Windows checkout keeps the rendered files' line ends" grep -Fx '* -text' "$T/reader/rendered/.gitattributes"
 
 # ---- Drift ----
 

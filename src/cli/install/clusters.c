@@ -1,24 +1,19 @@
 /* clusters.c -- Gives each cluster its namespaces, its seal key and the chart,
  * or under GitOps waits for them. */
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
 #include "base/clock.h"
-#include "base/fs.h"
 #include "base/text.h"
 #include "cli/install/install.h"
 #include "cli/install/objects.h"
-#include "cli/kube/kubectl_process.h"
-#include "cli/kube/yaml_json.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "cli/term/shell_word.h"
 #include "cli/term/terminal.h"
 
 #define SEAL_KEY_LEN 32
-#define HELM_PATIENCE_S 15
 
 /* ---- What the chart needs ---- */
 
@@ -159,207 +154,7 @@ static enum code give_seal_key(
 		   : E_OK;
 }
 
-/* ---- Helm ---- */
-
-#define HELM(s, verb, ...)                                                     \
-	((const char *const[]){"helm", verb, DOMAIN_RELEASE, "--kube-context", \
-	    (s)->n->context, "--namespace", DOMAIN_NAMESPACE, __VA_ARGS__,     \
-	    NULL})
-
-/* *release stays NULL if there is none. */
-static enum code read_release(struct site *s, json_t **release, struct err *e)
-{
-	struct buf text = {0};
-	struct kubectl_process p = {.out = &text};
-	enum code rc =
-	    kubectl_process_run(&p, HELM(s, "status", "--output=json"), e);
-
-	if (rc == E_UNAVAILABLE &&
-	    kubectl_process_said(&p, "release: not found"))
-		rc = E_OK;
-	else if (rc == E_OK && (*release = json_loadb((const char *)text.p,
-				    text.len, 0, NULL)) == NULL)
-		rc = err_set(e, E_UNAVAILABLE, "helm status printed no JSON");
-	kubectl_process_free(&p);
-	buf_free(&text);
-	return rc;
-}
-
-static const char *state_of(const json_t *release)
-{
-	return output_string(json_object_get(release, "info"), "status");
-}
-
-static bool is_pending(const json_t *release)
-{
-	return strncmp(state_of(release), "pending", strlen("pending")) == 0;
-}
-
-/* The Helm of a run that was killed may still be at work. */
-static enum code await_release(
-    struct install *in, struct site *s, json_t **release, struct err *e)
-{
-	enum code rc = read_release(s, release, e);
-
-	for (int i = 0; rc == E_OK && !in->dry && is_pending(*release) &&
-			i < HELM_PATIENCE_S;
-	     i++) {
-		terminal_waits("another run of Helm");
-		(void)sleep(1);
-		json_decref(*release);
-		*release = NULL;
-		if ((rc = read_release(s, release, e)) == E_OK)
-			rc = site_open(in, s, e);
-	}
-	return rc;
-}
-
-/* Values that were set by hand stay. */
-static enum code run_helm(struct install *in, struct site *s, struct err *e)
-{
-	char chart[PATH_MAX], real[PATH_MAX], values[PATH_MAX];
-	struct kubectl_process p = {0};
-	enum code rc = install_rendered(in, "chart", "", chart, e);
-
-	if (rc == E_OK && realpath(chart, real) == NULL)
-		rc = fs_error(e, "cannot access", chart);
-	if (rc == E_OK)
-		rc = install_rendered(
-		    in, s->n->name, "values/quorate.yaml", values, e);
-	if (rc == E_OK)
-		rc = kubectl_process_run(&p,
-		    HELM(s, "upgrade", real, "--install", "--reuse-values",
-			"--values", values),
-		    e);
-	kubectl_process_free(&p);
-	for (char *at; rc != E_OK && (at = strchr(e->text, '\n')) != NULL;)
-		*at = ' ';
-	return rc == E_OK ? site_open(in, s, e)
-			  : err_wrap(e, rc, "cluster %s", s->n->name);
-}
-
-/* Sets *same if the node runs the version of rendered/chart. */
-static enum code compare_versions(
-    struct install *in, struct site *s, bool *same, struct err *e)
-{
-	char path[PATH_MAX];
-	struct buf text = {0};
-	json_t *map = NULL, *chart = NULL;
-	const char *wanted = QUORATE_VERSION;
-	enum code rc = install_rendered(in, "chart", "Chart.yaml", path, e);
-
-	if (rc == E_OK &&
-	    fs_read(path, SESSION_FILE_MAX, &text, NULL) == E_OK) {
-		chart = yaml_json(buf_span(&text));
-		wanted = output_string(chart, "appVersion");
-	}
-	if (rc == E_OK)
-		rc = kubectl_get(
-		    &s->kubectl, "configmap", DOMAIN_RELEASE, &map, e);
-	*same =
-	    strcmp(wanted,
-		output_string(
-		    json_object_get(json_object_get(map, "metadata"), "labels"),
-		    "app.kubernetes.io/version")) == 0;
-	json_decref(map);
-	json_decref(chart);
-	buf_free(&text);
-	return rc;
-}
-
-/* The first other member that does not run its present configuration. */
-static enum code find_restarting(struct install *in, const struct site *but,
-    const char **name, struct err *e)
-{
-	const struct ca_view *v;
-	enum code rc = session_seen(in->s, &v, e);
-
-	INSTALL_EACH_SITE(in, s) {
-		const struct ca_node *member =
-		    rc == E_OK ? domain_member(v, s->n->name) : NULL;
-		bool settled = true;
-
-		if (s != but && member != NULL && !member->removed)
-			rc = site_is_settled(s, &settled, e);
-		if (!settled && *name == NULL)
-			*name = s->n->name;
-	}
-	return rc;
-}
-
-/* An upgrade restarts the node, so those that serve go one at a time. */
-static enum code wait_for_turn(
-    struct install *in, struct site *s, bool *may, struct err *e)
-{
-	uint64_t until = clock_mono_ms() + 2ULL * INSTALL_PATIENCE_S * 1000;
-	const char *other = NULL;
-	enum code rc = kube_node_ready(&s->node, may, e);
-
-	*may = !*may || !in->founded || (in->dry && in->s != NULL);
-	while (rc == E_OK && !*may && in->s != NULL) {
-		other = NULL;
-		rc = find_restarting(in, s, &other, e);
-		*may = other == NULL;
-		if (*may || clock_mono_ms() > until)
-			break;
-		terminal_waits("a node that restarts");
-		(void)sleep(1);
-	}
-	in->halted |= rc == E_OK && !*may && in->s != NULL;
-	if (rc == E_OK && !*may)
-		install_say(in, STEP_ASK,
-		    "new values restart the node in %s, so %s%s must be back "
-		    "first",
-		    s->n->name, other != NULL ? "the node in " : "the quorum",
-		    other != NULL ? other : "");
-	return rc;
-}
-
-static enum code upgrade(struct install *in, struct site *s, struct err *e)
-{
-	bool same = true, may = true;
-	enum code rc = E_OK;
-
-	if (s->has_chart && (rc = compare_versions(in, s, &same, e)) == E_OK &&
-	    same)
-		rc = wait_for_turn(in, s, &may, e);
-	if (rc == E_OK && !same)
-		install_say(in, STEP_BLOCKED,
-		    "the node in %s needs new values, but runs another version "
-		    "than rendered/chart; upgrade first "
-		    "(docs/how-to/upgrade.md)",
-		    s->n->name);
-	if (rc != E_OK || !same || !may)
-		return rc;
-	if (!install_do(in, "%s: %s", s->n->name,
-		s->has_chart ? "give the chart its new values, which may "
-			       "restart the node"
-			     : "install the chart"))
-		return E_OK;
-	in->restarted |= s->has_chart;
-	return run_helm(in, s, e);
-}
-
-/* A standby that runs has changed these two, and `standby.sh stop` resets them.
- */
-static bool serves_standby(const struct site *s)
-{
-	return s->n->istiod == ISTIOD_STANDBY && s->has_chart &&
-	       s->node.config.kubernetes_istiod;
-}
-
-/* A value that the release omits has the chart's default. */
-static bool has_values(const json_t *release, json_t *values)
-{
-	json_t *all =
-	    yaml_json(install_deployed("helm/quorate/", "values.yaml"));
-	json_t *config = json_object_get(release, "config");
-	bool has = json_object_update_recursive(all, config) == 0 &&
-		   objects_contain(all, values);
-
-	json_decref(all);
-	return has;
-}
+/* ---- GitOps ---- */
 
 static bool is_enabled(const json_t *values, const char *part)
 {
@@ -367,7 +162,8 @@ static bool is_enabled(const json_t *values, const char *part)
 	    json_object_get(json_object_get(values, part), "enabled"));
 }
 
-/* Nothing else would notice that backups or alerts have been deleted. */
+/* There may be no release that lists the objects.  Nothing else would notice
+ * that these have been deleted. */
 static enum code has_parts(
     const struct site *s, const json_t *values, bool *has, struct err *e)
 {
@@ -385,43 +181,6 @@ static enum code has_parts(
 			    &s->kubectl, parts[i][1], parts[i][2], has, e);
 	return rc;
 }
-
-static enum code install_chart(
-    struct install *in, struct site *s, json_t *values, struct err *e)
-{
-	json_t *release = NULL;
-	enum code rc = await_release(in, s, &release, e);
-	const char *state = state_of(release);
-	bool whole = false;
-
-	if (rc == E_OK && s->has_chart)
-		rc = has_parts(s, values, &whole, e);
-	if (rc != E_OK) {
-		(void)err_wrap(e, rc, "cluster %s", s->n->name);
-	} else if (is_pending(release)) {
-		install_say(in, STEP_ASK,
-		    "Helm is changing the release in %s, or was killed while "
-		    "it did; in that case, delete its record of the "
-		    "unfinished change",
-		    s->n->name);
-		install_next(in,
-		    "kubectl --context %s --namespace " DOMAIN_NAMESPACE
-		    " delete secret --selector owner=helm,name=" DOMAIN_RELEASE
-		    ",status=%s",
-		    SHELL_WORD(s->n->context), SHELL_WORD(state));
-		in->halted = true;
-	} else if (strcmp(state, "deployed") == 0 && s->has_chart &&
-		   (serves_standby(s) ||
-		       (whole && has_values(release, values)))) {
-		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
-	} else {
-		rc = upgrade(in, s, e);
-	}
-	json_decref(release);
-	return rc;
-}
-
-/* ---- The step ---- */
 
 static enum code is_synced(
     const struct site *s, const json_t *values, bool *is, struct err *e)
@@ -464,6 +223,8 @@ static enum code await_sync(
 	in->halted = !s->has_chart || !in->founded;
 	return rc;
 }
+
+/* ---- The step ---- */
 
 static enum code prepare(struct install *in, struct site *s, struct err *e)
 {
@@ -534,13 +295,75 @@ static enum code await_prometheus(
 	return rc;
 }
 
-enum code step_clusters(struct install *in, struct err *e)
+/* Two contexts can lead to one cluster, as when merged kubeconfig files all
+ * call theirs "default". */
+static enum code check_apart(struct install *in, struct err *e)
 {
+	static const char *const words[] = {"namespace", "kube-system",
+	    "--output=jsonpath={.metadata.uid}", NULL};
+	struct buf uids[DOMAIN_NODES_MAX] = {0};
+	struct err unread = {0};
 	enum code rc = E_OK;
 
+	for (size_t i = 0; rc == E_OK && i < in->sites_n; i++) {
+		/* Someone who may not read it cannot install the chart. */
+		if (kubectl_read(&in->sites[i].kubectl, words, &uids[i],
+			&unread) != E_OK)
+			continue;
+		for (size_t k = 0; uids[i].len > 0 && k < i; k++)
+			if (span_eq(buf_span(&uids[i]), buf_span(&uids[k])))
+				rc = err_set(e, E_CONFLICT,
+				    "the contexts %s and %s lead to the same "
+				    "cluster, and each node needs its own; "
+				    "check "
+				    "kubectl config get-contexts",
+				    in->sites[k].n->context,
+				    in->sites[i].n->context);
+	}
+	for (size_t i = 0; i < in->sites_n; i++)
+		buf_free(&uids[i]);
+	return rc;
+}
+
+/* A member that answers runs somewhere, so a cluster without it is another. */
+static enum code check_is_there(
+    struct install *in, const struct site *s, struct err *e)
+{
+	const struct ca_node *member;
+	const struct ca_view *v;
+	json_t *status = NULL;
+	bool there = true;
+	enum code rc;
+
+	if (s->has_chart || in->s == NULL)
+		return E_OK;
+	if ((rc = session_seen(in->s, &v, e)) != E_OK ||
+	    (member = domain_member(v, s->n->name)) == NULL || member->removed)
+		return rc;
+	rc = client_get_json(in->s->client, "/v1/status", &status, e);
+	if (rc == E_OK &&
+	    json_is_true(json_object_get(
+		view_status_row(status, member->id), "reachable")))
+		rc = site_has(
+		    &s->kubectl, "statefulset", DOMAIN_RELEASE, &there, e);
+	json_decref(status);
+	return rc != E_OK || there
+		   ? rc
+		   : err_set(e, E_CONFLICT,
+			 "the node %s is running, but not in the cluster of "
+			 "context %s; name the right context with --context "
+			 "%s=CONTEXT",
+			 s->n->name, s->n->context, s->n->name);
+}
+
+enum code step_clusters(struct install *in, struct err *e)
+{
 	/* Nothing is changed while any context is wrong. */
+	enum code rc = check_apart(in, e);
+
 	INSTALL_EACH_SITE(in, s)
-		if (rc == E_OK && (rc = site_open(in, s, e)) == E_OK)
+		if (rc == E_OK && (rc = site_open(in, s, e)) == E_OK &&
+		    (rc = check_is_there(in, s, e)) == E_OK)
 			rc = await_prometheus(in, s, e);
 	if (in->halted)
 		return rc;

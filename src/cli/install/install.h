@@ -122,6 +122,9 @@ struct enforcement_file {
 };
 bool install_enforces(
     const struct domain_file *f, size_t i, struct enforcement_file *out);
+/* helm.c: brings the release to those values of the file. */
+enum code install_chart(struct install *in, struct site *s, json_t *values,
+    struct err *e) MUST_CHECK;
 /* known_values.c: E_INVAL if the file has a value that this command's chart
  * does not know. */
 enum code install_check_values(

@@ -146,6 +146,15 @@ static json_t *kept(const char *kind, const char *ns, const char *name)
 	    "Prune=false,Delete=false");
 }
 
+/* Flux would otherwise remove the labels that kubectl has put on it, such as
+ * Istio's network. */
+static json_t *namespace_of(const char *name)
+{
+	return overlay(kept("Namespace", NULL, name),
+	    json_pack("{s:{s:{s:s}}}", "metadata", "annotations",
+		"kustomize.toolkit.fluxcd.io/ssa", "IfNotPresent"));
+}
+
 static json_t *backup_claim(const struct domain_file *f)
 {
 	return overlay(
@@ -159,12 +168,10 @@ static json_t *backup_claim(const struct domain_file *f)
 json_t *objects_base(const struct domain_file *f, const struct domain_node *n)
 {
 	json_t *all = json_array();
-	int failed = json_array_append_new(
-	    all, kept("Namespace", NULL, DOMAIN_NAMESPACE));
+	int failed = json_array_append_new(all, namespace_of(DOMAIN_NAMESPACE));
 
 	if (n->istiod == ISTIOD_HERE) {
-		failed |= json_array_append_new(
-		    all, kept("Namespace", NULL, ISTIO_NS));
+		failed |= json_array_append_new(all, namespace_of(ISTIO_NS));
 		failed |= json_array_append_new(
 		    all, overlay(kept("Secret", ISTIO_NS, "istiod-tls"),
 			     json_pack("{s:s}", "type", "Opaque")));
@@ -175,6 +182,16 @@ json_t *objects_base(const struct domain_file *f, const struct domain_node *n)
 		return all;
 	json_decref(all);
 	return NULL;
+}
+
+/* Flux repairs what is deleted, and tries a failed upgrade again.  It leaves a
+ * node alone that a recovery has scaled down. */
+static json_t *repairs(void)
+{
+	return json_pack("{s:{s:{s:s, s:[{s:[s], s:{s:s}}]}, s:{s:{s:i}}}}",
+	    "spec", "driftDetection", "mode", "enabled", "ignore", "paths",
+	    "/spec/replicas", "target", "kind", "StatefulSet", "upgrade",
+	    "remediation", "retries", -1);
 }
 
 /* The pod is not ready before `quorate apply` has given it an identity, so Flux
@@ -195,8 +212,8 @@ json_t *objects_helm_release(
 	    "upgrade", "disableWait", true, "values",
 	    objects_node_values(f, n));
 
-	return overlay(
-	    kept("HelmRelease", DOMAIN_NAMESPACE, DOMAIN_RELEASE), release);
+	return overlay(kept("HelmRelease", DOMAIN_NAMESPACE, DOMAIN_RELEASE),
+	    overlay(release, repairs()));
 }
 
 /* ---- Comparing and writing ---- */

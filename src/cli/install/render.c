@@ -264,6 +264,8 @@ enum code step_files(struct install *in, struct err *e)
 	if (r.rc != E_OK)
 		return r.rc;
 	put_chart(&r);
+	/* Git must not give the script or the chart other line ends. */
+	put(&r, ".", ".gitattributes", span_str("* -text\n"));
 	INSTALL_EACH_SITE(in, s)
 		put_cluster(&r, s->n);
 	in->rendered = r.stale == 0;

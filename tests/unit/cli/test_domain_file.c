@@ -4,6 +4,7 @@
 
 #include "cli/domain/wanted.h"
 #include "cli/install/objects.h"
+#include "cli/install/stated_values.h"
 #include "cli/kube/yaml_json.h"
 
 #define HEAD "trust-domain: corp.example\n"
@@ -140,6 +141,32 @@ TEST(a_nodes_values_go_on_top_of_the_common_ones)
 	    E_OK);
 	has_values(objects_node_values(f, f->nodes),
 	    "{image: {repository: a, tag: c}}");
+}
+
+/* Takes `had`. */
+static json_t *revised(json_t *had, const char *yaml, const char *drops)
+{
+	json_t *stated = yaml_json(span_str(yaml));
+	struct buf dropped = {0};
+	json_t *next = stated_values_next(had, stated, &dropped);
+
+	assert_non_null(next);
+	assert_true(span_eq_str(buf_span(&dropped), drops));
+	buf_free(&dropped);
+	json_decref(stated);
+	json_decref(had);
+	return next;
+}
+
+TEST(a_release_loses_only_the_values_that_the_file_gave_it)
+{
+	json_t *v = revised(NULL, "{a: {x: 1, y: [2]}, b: {z: 3}, c: 4}", "");
+
+	v = revised(v, "{a: {x: 1, y: [2]}, b: {z: 3}, c: 4}", "");
+	(void)json_object_set_new(json_object_get(v, "a"), "hand", json_true());
+	(void)json_object_set_new(v, "c", json_integer(5));
+	v = revised(v, "{a: {x: 6}}", "y, b");
+	has_values(v, "{a: {x: 6, y: null, hand: true}, b: null, c: 5}");
 }
 
 static unsigned draw(uint64_t *seed, unsigned below)

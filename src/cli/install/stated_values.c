@@ -1,0 +1,62 @@
+#include "cli/install/stated_values.h"
+
+#include <stdlib.h>
+
+#include "cli/install/objects.h"
+
+#define RECORD "quorateStated"
+
+/* Takes out of `values` what only `before` states, unless someone has changed
+ * it by hand.  Appends the topmost name that the file has lost, for each. */
+/* NOLINTNEXTLINE(misc-no-recursion): the JSON parser bounds the depth */
+static bool forget(
+    json_t *values, json_t *before, const json_t *now, struct buf *names)
+{
+	bool any = false;
+	const char *key;
+	json_t *was;
+
+	json_object_foreach(before, key, was)
+	{
+		json_t *is = json_object_get(values, key);
+		const json_t *stays = json_object_get(now, key);
+		bool nested = json_is_object(was) && json_is_object(is);
+		bool lost = nested ? forget(is, was, stays,
+					 stays != NULL ? names : NULL)
+				   : stays == NULL && is != NULL &&
+					 objects_contain(is, was);
+
+		if (lost && stays == NULL && names != NULL)
+			buf_printf(
+			    names, "%s%s", names->len > 0 ? ", " : "", key);
+		if (lost && (!nested || json_object_size(is) == 0))
+			(void)json_object_del(values, key);
+		any |= lost;
+	}
+	return any;
+}
+
+json_t *stated_values_next(
+    const json_t *had, json_t *stated, struct buf *dropped)
+{
+	const char *text = json_string_value(
+	    json_object_get(json_object_get(had, "global"), RECORD));
+	json_t *before = json_loads(text != NULL ? text : "{}", 0, NULL);
+	json_t *next =
+	    json_is_object(had) ? json_deep_copy(had) : json_object();
+	json_t *copy = json_deep_copy(stated);
+	char *now = json_dumps(stated, JSON_COMPACT | JSON_SORT_KEYS);
+	json_t *record = json_pack("{s:{s:s}}", "global", RECORD, now);
+
+	(void)forget(next, before, stated, dropped);
+	if (dropped->failed || json_object_update_recursive(next, copy) != 0 ||
+	    json_object_update_recursive(next, record) != 0) {
+		json_decref(next);
+		next = NULL;
+	}
+	json_decref(before);
+	json_decref(copy);
+	json_decref(record);
+	free(now);
+	return next;
+}

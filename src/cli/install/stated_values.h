@@ -1,0 +1,19 @@
+/* stated_values.h -- Tells a release's values that came from quorate.yaml from
+ * those that were set by hand, as runbooks do.
+ *
+ * The release remembers what the file stated, as JSON text in one value below
+ * `global`, which every version of the chart accepts and none reads. */
+#ifndef QUORATE_CLI_INSTALL_STATED_VALUES_H
+#define QUORATE_CLI_INSTALL_STATED_VALUES_H
+
+#include <jansson.h>
+
+#include "base/buf.h"
+
+/* All values for the next revision: those that the file states now, and those
+ * of `had` that it has not stated before.  had: NULL without a release.
+ * *dropped gets the names of those that go.  NULL: out of memory. */
+json_t *stated_values_next(
+    const json_t *had, json_t *stated, struct buf *dropped);
+
+#endif
