@@ -74,6 +74,8 @@ collect() {
 	need_release
 	of_primary=$(values "$primary_context")
 	of_remote=$(values "$remote_context")
+	# kubectl expands a category from its cache, which may be older than Istio's CRDs.
+	primary api-resources --categories istio-io >/dev/null 2>&1 || true
 	objects=$(primary get istio-io --all-namespaces --output json | jq -S -f "$here/standby.jq")
 	all=$(printf '%s\n' "$of_primary" "$of_remote" "$objects" |
 		jq -cSs '{"istiod-primary": .[:1], "istiod-remote": .[1:2], "mesh": .[2:]}')
