@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from ..factors import FACTORS
 from . import (
     corporate,
+    domain_file,
     federation,
     full_disk,
     issuance,
@@ -48,6 +49,7 @@ UPGRADED = {"origin": FACTORS["origin"][1:]}
 TWO = {"signatures": ["two"]}
 LONG_LIVED = {"long-lived": ["on"]}
 DATA = {"installation": ["data"]}
+CHART = {"installation": ["chart"]}
 SHARED = DATA | LONG_LIVED
 
 TABLE = [
@@ -65,6 +67,7 @@ TABLE = [
     Procedure("overtake-request", 1, operators.overtake_request, operators.can_overtake, TWO),
     Procedure("outlive-request", 1, operators.outlive_request, operators.can_outlive, TWO),
     Procedure("repeat-change", 1, operators.repeat_change, operators.can_repeat, TWO),
+    Procedure("apply-file", 2, domain_file.apply, domain_file.can_apply, CHART),
     # Keys
     Procedure("rotate-issuers", 1, keys.rotate_issuers, keys.can_rotate_issuers),
     Procedure("rotate-shared", 1, keys.rotate_shared, keys.can_rotate_shared, LONG_LIVED),
