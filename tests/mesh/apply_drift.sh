@@ -69,6 +69,7 @@ expect 6 "a cluster that an old copy of the file lacks keeps its istiod" 'Node .
 	with_file '/^  remote: /d; /^backup/d' apply --dry-run
 cp "$T/said" "$T/plan"
 check "so the plan signs nothing" no_match 'sign: ' "$T/plan"
+expect 6 "a copy without the section backup does not end the backups" 'done +remote has the chart' with_file '/^backup/d' apply --dry-run
 expect 1 "a mistyped trust domain is not rendered" 'rendered/ is for corp.example' with_file 's/^trust-domain: .*/trust-domain: corp.exmple/' apply
 expect 6 "so is another size of the backups' claim" 'set backup.size to its 10Gi' with_file 's/10Gi/20Gi/' apply --dry-run
 must "the backup job is deleted" kubectl --context remote --namespace quorate-system delete cronjob quorate-backup

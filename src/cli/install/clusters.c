@@ -315,8 +315,7 @@ static enum code check_apart(struct install *in, struct err *e)
 				rc = err_set(e, E_CONFLICT,
 				    "the contexts %s and %s lead to the same "
 				    "cluster, and each node needs its own; "
-				    "check "
-				    "kubectl config get-contexts",
+				    "check kubectl config get-contexts",
 				    in->sites[k].n->context,
 				    in->sites[i].n->context);
 	}

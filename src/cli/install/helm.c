@@ -286,8 +286,9 @@ enum code install_chart(
 	bool deployed = strcmp(state, "deployed") == 0 && s->has_chart;
 	bool whole = false;
 	struct buf dropped = {0};
+	json_t *given = objects_given_values(in->f, s->n);
 	json_t *next = stated_values_next(
-	    json_object_get(release, "config"), values, &dropped);
+	    json_object_get(release, "config"), values, given, &dropped);
 
 	if (rc == E_OK && next == NULL)
 		rc = err_nomem(e);
@@ -315,6 +316,7 @@ enum code install_chart(
 		rc = upgrade(in, s, next, buf_span(&dropped), e);
 	}
 	buf_free(&dropped);
+	json_decref(given);
 	json_decref(next);
 	json_decref(release);
 	return rc;

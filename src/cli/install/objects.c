@@ -44,6 +44,12 @@ static json_t *monitoring_values(const struct domain_file *f)
 	    true);
 }
 
+json_t *objects_given_values(
+    const struct domain_file *f, const struct domain_node *n)
+{
+	return overlay(map_of(f->install.values), map_of(n->values));
+}
+
 static json_t *stated_values(
     const struct domain_file *f, const struct domain_node *n)
 {
@@ -62,8 +68,7 @@ static json_t *stated_values(
 			"secretName", DOMAIN_BACKUP_SECRET, "claimName",
 			f->backup.claim != NULL ? f->backup.claim
 						: BACKUP_CLAIM));
-	values = overlay(values, map_of(f->install.values));
-	values = overlay(values, map_of(n->values));
+	values = overlay(values, objects_given_values(f, n));
 	seal = json_object_get(values, "sealKey");
 	if (json_object_get(seal, "secretName") != NULL ||
 	    json_object_get(seal, "volume") != NULL)

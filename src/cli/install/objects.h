@@ -13,6 +13,9 @@
 /* For quorate's chart. */
 json_t *objects_node_values(
     const struct domain_file *f, const struct domain_node *n);
+/* Those of them that stand under a key `values` of the file. */
+json_t *objects_given_values(
+    const struct domain_file *f, const struct domain_node *n);
 /* For Istio's chart istiod. */
 json_t *objects_istiod_values(
     const struct domain_file *f, const struct domain_node *n);

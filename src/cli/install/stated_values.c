@@ -37,7 +37,7 @@ static bool forget(
 }
 
 json_t *stated_values_next(
-    const json_t *had, json_t *stated, struct buf *dropped)
+    const json_t *had, json_t *stated, const json_t *given, struct buf *dropped)
 {
 	const char *text = json_string_value(
 	    json_object_get(json_object_get(had, "global"), RECORD));
@@ -45,7 +45,7 @@ json_t *stated_values_next(
 	json_t *next =
 	    json_is_object(had) ? json_deep_copy(had) : json_object();
 	json_t *copy = json_deep_copy(stated);
-	char *now = json_dumps(stated, JSON_COMPACT | JSON_SORT_KEYS);
+	char *now = json_dumps(given, JSON_COMPACT | JSON_SORT_KEYS);
 	json_t *record = json_pack("{s:{s:s}}", "global", RECORD, now);
 
 	(void)forget(next, before, stated, dropped);

@@ -10,10 +10,12 @@
 
 #include "base/buf.h"
 
-/* All values for the next revision: those that the file states now, and those
- * of `had` that it has not stated before.  had: NULL without a release.
- * *dropped gets the names of those that go.  NULL: out of memory. */
-json_t *stated_values_next(
-    const json_t *had, json_t *stated, struct buf *dropped);
+/* All values for the next revision: `stated`, and those of `had` that the file
+ * has not given before.  had: NULL without a release.  Only the part `given` of
+ * `stated` is remembered, so that an old copy of the file does not end backups
+ * or alerts.  *dropped gets the names of those that go.  NULL: out of memory.
+ */
+json_t *stated_values_next(const json_t *had, json_t *stated,
+    const json_t *given, struct buf *dropped);
 
 #endif

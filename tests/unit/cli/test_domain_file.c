@@ -148,7 +148,7 @@ static json_t *revised(json_t *had, const char *yaml, const char *drops)
 {
 	json_t *stated = yaml_json(span_str(yaml));
 	struct buf dropped = {0};
-	json_t *next = stated_values_next(had, stated, &dropped);
+	json_t *next = stated_values_next(had, stated, stated, &dropped);
 
 	assert_non_null(next);
 	assert_true(span_eq_str(buf_span(&dropped), drops));
