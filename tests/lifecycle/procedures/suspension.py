@@ -1,6 +1,6 @@
 """docs/runbooks/compromised-node.md: a suspension that turns out to be a mistake."""
 
-from ..commands import change
+from ..commands import change, do
 from ..invariants.certificates import refusals, supported
 from ..verifiers import Trust
 from ..violation import Violation
@@ -41,4 +41,6 @@ def suspend(w, node, restart):
         w.wait_for("L3", "it is ready", lambda: w.http(other, 9090, "/readyz").status == 200)
     w.eventually(proxies_agree, suspended)
     change(w, "issuer", "suspend", node, "--lift")
+    for former in do(w, "status", "-o", "json").json()["suspended"]:  # the cluster's removed nodes
+        change(w, "issuer", "suspend", node, "--lift", "--node", former["node"])
     w.eventually(proxies_agree, None)
