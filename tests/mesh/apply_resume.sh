@@ -131,7 +131,7 @@ expect 6 "later crl-urls are drift" 'root renew --crl-url' with_file 's|crl-urls
 
 for c in south north; do must "the cluster $c starts" cluster_new $c; done
 edit 's/^  remote: .*/&\n  south: {witness: yes}\n  north: {istiod: no}/'
-expect 1 "a context with another node is refused" 'context remote has the node remote' apply --context south=remote --context remote=south
+expect 1 "a context with another node is refused" 'context remote has the node remote' apply --context primary=remote --context remote=primary
 must "north's chart is installed by hand" chart_add north "$NET.104" --set image.repository=registry.example/quorate,istiod=false
 must "its load balancer has two addresses" kubectl --context north --namespace quorate-system patch service quorate-clusters \
 	--subresource=status --type=merge -p "{\"status\":{\"loadBalancer\":{\"ingress\":[{\"ip\":\"$NET.104\"},{\"ip\":\"$NET.105\"}]}}}"
@@ -149,7 +149,7 @@ for c in south north; do check "the node in $c votes" node_voter $c; done
 
 before=$(seal_key primary)
 expect 1 "a machine without the pin does not found again" 'a node has already run in cluster primary' \
-	with_file 's/sha256: ".*"/sha256: ""/; /^  \(subject\|anchor\|chain\|crls\|crl-urls\):/d; /^operators:/,/carol/d; /signatures/d' as nobody apply
+	with_file 's/sha256: ".*"/sha256: ""/; /^  \(subject\|anchor\|chain\|crls\|crl-urls\):/d; /^operators:/,/dave/d; /signatures/d' as nobody apply
 for c in primary remote south north; do
 	node_kill $c
 	kubectl --context $c --namespace quorate-system delete pod quorate-0 --force >/dev/null 2>&1
@@ -157,7 +157,7 @@ for c in primary remote south north; do
 done
 must "every node has lost its volume" controllers_run
 expect 1 "not even then" 'a node has already run in cluster primary' \
-	with_file 's/sha256: ".*"/sha256: ""/; /^  \(subject\|anchor\|chain\|crls\|crl-urls\):/d; /^operators:/,/carol/d; /signatures/d' as nobody apply
+	with_file 's/sha256: ".*"/sha256: ""/; /^  \(subject\|anchor\|chain\|crls\|crl-urls\):/d; /^operators:/,/dave/d; /signatures/d' as nobody apply
 expect 1 "the founder is sent to the runbook" 'exists, but cannot be read.*disaster-recovery.md' apply
 same "the seal key is the first one" "$before" "$(seal_key primary)"
 must "a seal key is deleted" kubectl --context remote --namespace quorate-system delete secret quorate-seal

@@ -21,8 +21,9 @@ for c in primary remote; do must "the $c has the Prometheus Operator's CRDs" pro
 controllers_run() {
 	local c
 	for c in primary remote; do
-		[ ! -e "$T/$c/published" ] && ours $c get service quorate-clusters >/dev/null 2>&1 || continue
-		service_publish $c >/dev/null && touch "$T/$c/published" || return
+		[ ! -e "$T/$c/published" ] || continue
+		ours "$c" get service quorate-clusters >/dev/null 2>&1 || continue
+		service_publish "$c" >/dev/null && touch "$T/$c/published" || return
 	done
 }
 
