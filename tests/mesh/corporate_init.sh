@@ -30,6 +30,7 @@ check "and can take its settings from the chart" init --kube-context east --csr 
 expect 1 "the node is told nothing so far" NotFound has_secret
 must "the corporate CA answers the first request" corp_answer root mesh days=70
 
+must "the node runs" wait_for 60 port_open "$NET.101" 9090
 pod_kill east quorated STOP
 quorate init --admin "$T/admin" --passphrase-file "$T/passphrase" "${step_2[@]}" >"$T/log/interrupted" 2>&1 &
 check "the second step begins" wait_for 20 has_secret

@@ -28,6 +28,7 @@ chmod +x "$T/flaky/kubectl"
 must "an image" image_new quorate quorated usr/local/bin/quorated="$B/bin/quorated"
 must "east has the chart" chart_install east "$NET.101" --set "address=$NET.101"
 
+must "its node runs" wait_for 60 port_open "$NET.101" 9090
 pod_kill east quorated STOP
 "${init[@]}" "${two[@]}" >"$T/log/interrupted" 2>&1 &
 check "init begins" wait_for 20 kubectl --context east -n quorate-system get secret quorate-identity

@@ -58,6 +58,8 @@ set_report_ready() { # cluster
 pod_replace() { # cluster
 	wait_for 30 set_holds "$1" '.metadata.generation > .status.observedGeneration' &&
 		node_stop "$1" && kube "$1" delete pod quorate-0 --force --grace-period=0 &&
+		kube "$1" patch statefulset quorate --subresource=status --type=merge \
+			-p '{"status": {"readyReplicas": 0, "availableReplicas": 0}}' &&
 		pod_make "$1" "${ADDR[$1]}" && node_wait "$1"
 }
 
