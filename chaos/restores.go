@@ -113,6 +113,16 @@ func (e *Evidence) signerAt(node uint64, index int64) uint64 {
 	return e.inLine(node, func(r Restore) bool { return index <= r.Index })
 }
 
+// speaksFor: an heir's window counts from its forebears' last statement until it has made one itself.
+func (e *Evidence) speaksFor(s Statement, node uint64) bool {
+	for _, r := range slices.Backward(e.Restores) {
+		if r.Heir == node && s.Node != node {
+			node = r.Lost
+		}
+	}
+	return s.Node == node
+}
+
 // wentWithJournal: a lost node's offline CRL may list it, although the log never had its revocation.
 func (e *Evidence) wentWithJournal(log map[string]Record, serial string) bool {
 	r, logged := log[serial]

@@ -127,7 +127,7 @@ func withinWindow(e *Evidence, broken complaint) {
 		}
 		node := e.signerAt(nodes[r.Issuer], r.Index)
 		before := func(s Statement) bool { return s.Index < r.Index && !s.At.After(*r.Offline) }
-		last := e.lastStatement(func(s Statement) bool { return s.Node == node && before(s) })
+		last := e.lastStatement(func(s Statement) bool { return e.speaksFor(s, node) && before(s) })
 		if age := r.Offline.Sub(last.At); age > e.Window+time.Second {
 			broken("%s was issued offline %v after node %d's last statement", r.Serial, age, node)
 		}
@@ -151,7 +151,7 @@ func statementsHold(e *Evidence, broken complaint) {
 			continue
 		}
 		node := e.signerAt(nodes[r.Issuer], r.Index)
-		if s := e.lastStatement(func(s Statement) bool { return s.Node == node && s.Index < r.Index }); r.Offline.Before(s.At) {
+		if s := e.lastStatement(func(s Statement) bool { return e.speaksFor(s, node) && s.Index < r.Index }); r.Offline.Before(s.At) {
 			broken("%s, issued at %v, is entry %d; node %d had stated in entry %d that the log was complete until %v",
 				r.Serial, r.Offline, r.Index, s.Node, s.Index, s.At)
 		}
