@@ -42,13 +42,16 @@ must "a value is set by hand" helm upgrade quorate "$T/reader/rendered/chart" --
 	--reuse-values --set global.byHand=1
 expect 6 "the file gives another" '==> remote: give the chart' with_file 's/^  remote: {/&values: {networkPolicy: false}, /' apply
 check "which has its effect" fails_with NotFound ours get networkpolicy quorate
-expect 6 "a dry run notices that the file has lost it" 'do +remote: give the chart its new values, without networkPolicy' apply --dry-run
-expect 6 "a run takes it out" '==> remote: give the chart' apply
+expect 6 "a run with an older file asks about it" 'remote has values that the file no longer states: networkPolicy' apply
+same "and leaves it" false "$(value_of .networkPolicy)"
+expect 6 "the option takes it out" '==> remote: give the chart its new values, without networkPolicy' apply --drop-values
 check "so that the default applies" ours get networkpolicy quorate
 same "the value from Helm stays" 1 "$(value_of .global.byHand)"
 must "an object is changed by hand" ours patch poddisruptionbudget quorate --type merge --patch '{"metadata": {"labels": {"app.kubernetes.io/name": "other"}}}'
 must "and another is deleted" ours delete networkpolicy quorate
-expect 1 "Helm's conflict comes with a command" 'helm upgrade .*--force-conflicts' apply
+same "Helm's conflict leaves the step undone" 'do blocked' \
+	"$(apply -o json 2>/dev/null | jq -r '[.steps[] | select(.text | test("give the chart|by hand")).state] | join(" ")')"
+expect 1 "and comes with a command" 'helm upgrade .*--force-conflicts' apply
 check "which puts both right" reader_runs "$(grep -o 'helm upgrade.*' "$T/said")"
 expect 6 "so that nothing is left to do" 'done +remote has the chart' apply --dry-run
 check "a Windows checkout keeps the rendered files' line ends" grep -Fx '* -text' "$T/reader/rendered/.gitattributes"

@@ -64,6 +64,10 @@ for c in primary remote; do must "$c has a namespace with injection" shop_with_c
 must "a pod starts in the primary" remote_workload primary till "$till"
 must "a pod starts in the remote" remote_workload remote cart "$cart"
 must "the remote reaches the primary" wait_for 90 ask remote "$cart"
+touch "$T/reader/saved"
+same "a save of the standby's files that fails is not called done" 'do blocked' \
+	"$(apply -o json 2>/dev/null | jq -r '[.steps[] | select(.step == "standby").state] | join(" ")')"
+rm "$T/reader/saved"
 expect 0 "doctor finds nothing, and the standby's files are saved" 'matches quorate.yaml' typed 'checks the mesh'
 check "they have the primary's policies" grep PeerAuthentication "$T/reader/saved/remote/mesh.json"
 expect 0 "a dry run finds no drift" 'matches quorate.yaml' apply --dry-run

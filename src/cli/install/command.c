@@ -104,8 +104,8 @@ static enum code read_file(const char **path, struct buf *out, struct err *e)
 
 static enum code run(struct cli_args *a, struct err *e)
 {
-	static const char *const others[] = {
-	    "--context", "--root-key-dir", "--assume-version", NULL};
+	static const char *const others[] = {"--context", "--root-key-dir",
+	    "--assume-version", "--drop-values", NULL};
 	struct buf text = {0};
 	const char *path;
 	enum code rc = cli_need(a, "-f", &path, e);
@@ -139,6 +139,10 @@ const struct cli_command cli_apply[] = {
 	    ROOT_KEY_OPTIONS,
 	    {"--assume-version", "VERSION",
 		"Istio version of images whose tag does not show one",
+		CLI_PLAIN},
+	    {"--drop-values", NULL,
+		"remove from the chart the values that have been deleted from "
+		"the file",
 		CLI_PLAIN},
 	    CLI_GROUP("For a file of settings"),
 	    {"--prune", NULL,

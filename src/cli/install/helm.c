@@ -79,6 +79,7 @@ static enum code tell_conflict(
 	enum code rc =
 	    install_rendered(in, s->n->name, "values/quorate.yaml", values, e);
 
+	install_not_done(in);
 	install_say(in, STEP_BLOCKED,
 	    "an object of the chart was changed by hand in %s (%s). If the "
 	    "file is right, overwrite that change",
@@ -214,6 +215,18 @@ static bool announce(
 	    s->n->name, SPAN_ARG(dropped));
 }
 
+/* The file may be an old copy, and the value a newer seal key or address. */
+static void ask_to_drop(
+    struct install *in, const struct site *s, struct span dropped)
+{
+	install_say(in, STEP_ASK,
+	    "the chart in %s has values that the file no longer states: %.*s. "
+	    "Update your copy of the file, or remove them from the chart",
+	    s->n->name, SPAN_ARG(dropped));
+	install_next(
+	    in, "quorate apply -f %s --drop-values", SHELL_WORD(in->f->path));
+}
+
 static enum code upgrade(struct install *in, struct site *s, json_t *values,
     struct span dropped, struct err *e)
 {
@@ -312,6 +325,9 @@ enum code install_chart(
 		   (serves_standby(s) || (whole && dropped.len == 0 &&
 					     has_values(release, values)))) {
 		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
+	} else if (dropped.len > 0 && in->founded &&
+		   !cli_flag(in->a, "--drop-values")) {
+		ask_to_drop(in, s, buf_span(&dropped));
 	} else {
 		rc = upgrade(in, s, next, buf_span(&dropped), e);
 	}

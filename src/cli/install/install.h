@@ -12,7 +12,7 @@
 
 enum step_state {
 	STEP_DONE,
-	STEP_DO,      /* only in a dry run; a real one turns it into done */
+	STEP_DO,      /* in a dry run, or after the work has failed */
 	STEP_ASK,     /* a person or another program must act */
 	STEP_BLOCKED, /* something is wrong that `apply` does not repair */
 	STEP_LATER
@@ -59,6 +59,8 @@ void install_say(struct install *in, enum step_state state, const char *fmt,
     ...) PRINTF_LIKE(3, 4);
 /* Adds a STEP_DO, in the imperative.  True: it is to be done now. */
 bool install_do(struct install *in, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* The work of the last install_do has failed, and the run still reports. */
+void install_not_done(struct install *in);
 /* Gives the last row a command to paste. */
 void install_next(struct install *in, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* Prints the plan or the result, and sets the exit status. */

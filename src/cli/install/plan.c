@@ -79,6 +79,15 @@ bool install_do(struct install *in, const char *fmt, ...)
 	return true;
 }
 
+void install_not_done(struct install *in)
+{
+	json_t *row = last_row(in);
+
+	(void)json_object_del(row, "changed");
+	in->failed |= json_object_set_new(
+			  row, "state", json_string(states[STEP_DO])) != 0;
+}
+
 void install_next(struct install *in, const char *fmt, ...)
 {
 	va_list ap;

@@ -44,9 +44,12 @@ static enum code save(
 		(void)install_do(in,
 		    "%s: save the standby's files, Secret quorate-standby",
 		    s->n->name);
-	return in->dry ? E_OK
-		       : run_script(in, s, script, current ? "fetch" : "save",
-			     NULL, e);
+	if (in->dry)
+		return E_OK;
+	rc = run_script(in, s, script, current ? "fetch" : "save", NULL, e);
+	if (rc != E_OK && !current)
+		install_not_done(in);
+	return rc;
 }
 
 static enum code keep_current(struct install *in, struct site *s, struct err *e)
