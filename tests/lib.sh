@@ -324,10 +324,13 @@ logs_show() {
 	done
 }
 
-# Prints the one code block of a page of the manual that has that text.
+# Prints the one code block of a page of the manual that has that text.  Quoted output does not count.
 block_of() { # page text
 	awk -v text="$2" '
-		/^ *```/ { if (on && index(it, text)) { found++; printf "%s", it }; on = !on; it = ""; next }
+		/^ *```/ {
+			if (on && !output && index(it, text)) { found++; printf "%s", it }
+			on = !on; output = /console/; it = ""; next
+		}
 		{ it = it $0 "\n" }
 		END { exit found != 1 }' "$1"
 }

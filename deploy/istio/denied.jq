@@ -1,5 +1,5 @@
 # Lists the principals that a proxy refuses by quorate's deny rules.  The input is
-# Envoy's config_dump (docs/runbooks/primary-lost.md).  A namespace is a prefix.
+# Envoy's config_dump (docs/runbooks/stolen-key.md).  A namespace is a prefix.
 [
   .configs[].dynamic_listeners[]?.active_state
   | .. | .policies? | objects | to_entries[]

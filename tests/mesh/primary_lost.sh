@@ -1,5 +1,6 @@
 #!/bin/bash
-# The commands of docs/runbooks/primary-lost.md.  The whole primary fails twice: it returns
+# The commands of docs/runbooks/primary-lost.md and docs/runbooks/stolen-key.md.
+# The whole primary fails twice: it returns
 # the first time, and is rebuilt the second.  Each time, a key that its node certified is
 # revoked by an operator who has only the role revoker.
 # shellcheck disable=SC2317 # functions that check and wait_for call
@@ -62,7 +63,7 @@ check "the new primary certifies its own workloads" key_from primary new
 check "which till serves" wait_for 30 served new
 
 refused_throughout
-same "every block of the runbook was run, but those for a stolen primary, which primary_stolen.sh runs" \
-	"$(sed '/^## Cut off a stolen primary/,/^## /d' "$THEFT_RUNBOOK" | grep -c '^```sh$')" \
-	"$(sort -u "$T/typed" | grep -cF "$THEFT_RUNBOOK")"
+same "every block of both runbooks was run, but those for a stolen primary, which primary_stolen.sh runs" \
+	"$(sed '/^## Cut off a stolen primary/,/^## /d' "$THEFT_RUNBOOK" "$KEY_RUNBOOK" | grep -c '^```sh$')" \
+	"$(sort -u "$T/typed" | grep -cF -e "$THEFT_RUNBOOK" -e "$KEY_RUNBOOK")"
 finish

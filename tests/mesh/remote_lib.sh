@@ -14,6 +14,7 @@
 MULTI_PRIMARY=$TUTORIAL
 TUTORIAL=$ROOT/docs/how-to/primary-remote-by-hand.md
 THEFT_RUNBOOK=$ROOT/docs/runbooks/primary-lost.md
+KEY_RUNBOOK=$ROOT/docs/runbooks/stolen-key.md
 # shellcheck disable=SC2034 # page.sh reads it
 DELEGATION=/dev/null
 
@@ -157,7 +158,7 @@ issued_by() { # identity cluster: all of its certificates are from that cluster'
 
 # ---- Stolen keys ----
 
-runbook() { TUTORIAL=$THEFT_RUNBOOK typed "$@"; } # text [what sed changes in it]
+runbook() { TUTORIAL=$THEFT_RUNBOOK DELEGATION=$KEY_RUNBOOK typed "$@"; } # text [what sed changes in it]
 on_call() { runbook "$1" "${2-};1a export QUORATE_IDENTITY=carol"; }
 
 # Describes the trust domain that single commands have installed, with a standby.

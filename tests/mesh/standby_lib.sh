@@ -135,8 +135,7 @@ primary_node_new() { # address
 
 primary_istiod_new() { # address
 	sed -i "s/${ADDR[istiod-primary]}/$1/" "$T/reader/saved/remote/istiod-remote.json"
-	must "it gets istiod" eval "TUTORIAL=$ROOT/docs/tutorials/primary-remote.md typed global.network=network1 \
-		's|istio/istiod|& --values saved/remote/istiod-primary.json|'"
+	must "it gets istiod" runbook istiod-primary.json
 	must "which runs, at a new address" istiod_runs primary "$1"
 	must "it gets the mesh's configuration" runbook create-remote-secret
 }

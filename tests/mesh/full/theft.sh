@@ -1,5 +1,5 @@
 #!/bin/bash
-# Each row of the table in docs/runbooks/primary-lost.md, with Istio as real pods: a key is
+# Each outage in docs/runbooks/stolen-key.md, with Istio as real pods: a key is
 # stolen while nothing, a node, a cluster or the link is down.  The thief has no proxy.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
