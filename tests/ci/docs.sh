@@ -11,6 +11,8 @@ mkdir -p "$T"/tree/{src,docs/how-to} && cd "$T/tree" && git init -q . || exit
 echo '[Revoke](how-to/revoke.md#by-serial-number)' >docs/README.md
 printf '%s\n' '## By `serial` number' '[Index](../README.md), `src/a.c`' '```' '[code](nowhere)' '```' \
 	>docs/how-to/revoke.md
+mkdir -p tests/transcripts && printf '%s\n' '$ quorate status' 'It is down.' 'Start it.' >tests/transcripts/down.txt
+printf '%s\n' '  ```console' '  It is down.' '  Start it.' '  ```' >>docs/how-to/revoke.md
 echo '/* See docs/how-to/revoke.md. */' >src/a.c
 check "a sound manual passes" tests/lint/docs.sh
 
@@ -24,6 +26,10 @@ finds "a link to a missing page" 'revoke.md: docs/gone.md does not' docs/how-to/
 finds "a link to a missing heading" 'revoke.md#gone does not' docs/README.md '[x](how-to/revoke.md#gone)'
 finds "a source path that has moved" 'README.md: src/b.c does not' docs/README.md 'See `src/b.c`.'
 finds "a message that names a missing page" 'a.c: docs/gone.md does not' src/a.c 'puts("see docs/gone.md");'
+mkdir tests/releases
+finds "a heading that a release links to" 'links.txt: docs/README.md#gone does not' tests/releases/links.txt docs/README.md#gone
+finds "a quoted output that has changed" 'no transcript has the block that begins: It is down' \
+	docs/how-to/revoke.md $'```console\nIt is down.\nStop it.\n```'
 finds "a page that the index lacks" 'docs/new.md: docs/README.md does not list it' docs/new.md '# New'
 
 rm -rf .git

@@ -4,7 +4,9 @@
 #   - each path of this repository that a page has in backquotes exists
 #   - each docs/ path in a source, message, script or alert rule exists
 #   - each runbook_url of an alert names a page and a heading
+#   - so does each link of a past release, in tests/releases/links.txt
 #   - the index links to each page, or to the index of that page's subdirectory
+#   - each code block that is marked "console" quotes a tested transcript
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
 
@@ -61,13 +63,22 @@ files | LC_ALL=C awk '
 		}
 	}
 
+	# Reads the block up to its last line, without the indentation of its first.
+	function add_quote(page, first,    line, text) {
+		while ((getline line <page) > 0 && line !~ /^ *```/) text = text substr(line, index(first, "`")) "\n"
+		quotes[page, text]
+	}
+
 	function scan(file,    line, fenced) {
 		while ((getline line <file) > 0) {
+			if (file ~ /^tests\/transcripts\/.*\.txt$/) transcripts = transcripts line "\n"
 			add_paths(file, line, "[^a-z/]docs/[a-z0-9/-]+[.](md|c|py)[^a-z]")
 			if (match(line, /runbook_url: file:[/]+usr.share.doc.quorate./))
 				wanted[file, substr(line, RSTART + RLENGTH)]
+			if (file == "tests/releases/links.txt" && line ~ /^docs/) wanted[file, line]
 			if (file !~ /\.md$/) continue
-			if (line ~ /^ *```/) fenced = !fenced
+			if (line ~ /^ *```console$/) add_quote(file, line)
+			else if (line ~ /^ *```/) fenced = !fenced
 			if (fenced) continue
 			if (line ~ /^#+ /) add_heading(file, line)
 			add_links(file, line)
@@ -95,6 +106,9 @@ files | LC_ALL=C awk '
 			split(reference, r, SUBSEP)
 			if (!(r[2] in exists)) fail(r[1] ": " r[2] " does not exist")
 		}
+		for (quote in quotes)
+			if (split(quote, r, SUBSEP) && !index("\n" transcripts, "\n" r[2]))
+				fail(r[1] ": no transcript has the block that begins: " substr(r[2], 1, index(r[2], "\n") - 1))
 		for (page in pages)
 			if (!is_indexed(page)) fail(page ": " index_page " does not list it")
 		exit bad
