@@ -112,16 +112,30 @@ static enum code from_file(const char *file, struct buf *out, struct err *e)
 	return rc == E_OK ? first_line(out, file, e) : rc;
 }
 
+static enum code from_option(const struct cli_args *a, const char *option,
+    bool twice, struct buf *out, struct err *e)
+{
+	const char *file = cli_value(a, option);
+	char instead[64];
+
+	if (file != NULL)
+		return from_file(file, out, e);
+	(void)snprintf(instead, sizeof(instead), "give %s FILE", option);
+	return from_terminal(
+	    twice ? "New root passphrase: " : "Root passphrase: ",
+	    twice ? "Repeat the passphrase: " : NULL, instead, out, e);
+}
+
 enum code passphrase_get(
     const struct cli_args *a, bool twice, struct buf *out, struct err *e)
 {
-	const char *file = cli_value(a, "--passphrase-file");
+	return from_option(a, "--passphrase-file", twice, out, e);
+}
 
-	return file != NULL ? from_file(file, out, e)
-			    : from_terminal(twice ? "New root passphrase: "
-						  : "Root passphrase: ",
-				  twice ? "Repeat the passphrase: " : NULL,
-				  "give --passphrase-file FILE", out, e);
+enum code passphrase_get_new(const struct cli_args *a, const char *option,
+    struct buf *out, struct err *e)
+{
+	return from_option(a, option, true, out, e);
 }
 
 enum code passphrase_unseal(const struct cli_args *a, struct span sealed,

@@ -29,6 +29,9 @@
  * E_NOTFOUND: neither --passphrase-file nor a terminal. */
 enum code passphrase_get(const struct cli_args *a, bool twice, struct buf *out,
     struct err *e) MUST_CHECK;
+/* A new one, from the file that another option names. */
+enum code passphrase_get_new(const struct cli_args *a, const char *option,
+    struct buf *out, struct err *e) MUST_CHECK;
 /* Opens a sealed root key with that passphrase; the caller wipes out.  It also
  * tries the undecoded bytes of the file, with which release 1.0 sealed. */
 enum code passphrase_unseal(const struct cli_args *a, struct span sealed,

@@ -1,5 +1,6 @@
 /* quorate root: the command table, and root sign-crl. */
 #include "cli/cmd/issuer_end.h"
+#include "cli/roots/root_passphrase.h"
 #include "cli/roots/root_renew.h"
 #include "cli/keys/ca_key.h"
 #include "cli/roots/corporate.h"
@@ -108,6 +109,20 @@ const struct cli_command cli_root[] = {
 			 "--csr renewal.csr"},
 	    {"Install the certificate that the corporate CA returned",
 		"--chain renewal.p7b"}}},
+    {"root", "change-passphrase", NULL, 0, 0,
+	"encrypt the file root.key with a new passphrase; needs no node and no "
+	"approval",
+	root_passphrase_run,
+	{ROOT_KEY_OPTIONS,
+	    {NEW_PASSPHRASE_FILE, "FILE",
+		"read the new passphrase from the first line of FILE (default: "
+		"prompt)",
+		CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/rotate-root.md",
+	.examples = {{"Prompt for the present passphrase, and read the new one "
+		      "from a file",
+	    "--new-passphrase-file new-passphrase"}}},
     {"root", "withdraw", NULL, 0, 0,
 	"stop trusting all imported CAs and other roots of this trust domain; "
 	"needs the root key",

@@ -21,7 +21,7 @@ SIGN_NOTHING=(audit blocked bundle 'cert find' 'cert list' 'cert show' 'cluster 
 	crl 'crl upload' dev 'dev token' doctor export 'federate endpoint' 'federate list' head init 'issuer list' join
 	'journal submit' 'log compare' 'log follow' 'log prove' 'log verify' 'member list'
 	'member transfer' 'migrate plan' 'operator list' 'operator setup' page 'policy get' 'profile list' report
-	request sign 'snapshot save' status submit 'trust verify' 'upgrade status')
+	request 'root change-passphrase' sign 'snapshot save' status submit 'trust verify' 'upgrade status')
 # Their second step is not `submit`, they need no second signature, or they need a newer level.
 declare -A ELSEWHERE=(
 	[recover]=recovery/recover_signed.sh ['snapshot restore']=recovery/recover_signed.sh

@@ -198,6 +198,8 @@ example "root rotate 2" "member transfer 1" "member set-address 2" "member shun 
 example "issuer suspend 1" "issuer suspend 2"
 must "remote is removed" q member remove remote
 example "issuer revoke 1"
+cp "$T/passphrase" new-passphrase
+example "root change-passphrase 1"
 
 # ---- Two signatures ----
 

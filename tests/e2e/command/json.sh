@@ -250,6 +250,8 @@ corp_crl company
 gives ".[0] | .outcome == \"ok\" and $(fields ca this_update next_update entries revokes_us held_by)" \
 	crl upload "$T/corp/company/crl.der"
 
+gives '.file | endswith("/admin/root.key")' root change-passphrase "${phrase[@]}" --new-passphrase-file "$T/passphrase"
+
 gives '.token | test("^ey")' dev token shop/cart --key "$T/tokens/east.key"
 tried+="dev " # runs until it is stopped: tests/e2e/start/dev.sh
 

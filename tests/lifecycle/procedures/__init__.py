@@ -48,6 +48,7 @@ class Procedure:
 UPGRADED = {"origin": FACTORS["origin"][1:]}
 TWO = {"signatures": ["two"]}
 LONG_LIVED = {"long-lived": ["on"]}
+FILES = {"keys": ["files"]}
 DATA = {"installation": ["data"]}
 CHART = {"installation": ["chart"]}
 SHARED = DATA | LONG_LIVED
@@ -76,6 +77,7 @@ TABLE = [
     Procedure("rotate-root-2", 6, keys.activate_root, keys.can_take_step(2)),
     Procedure("rotate-root-3", 6, keys.drop_old_root, keys.can_take_step(3)),
     Procedure("cancel-rotation", 1, keys.cancel_rotation, keys.can_cancel_rotation),
+    Procedure("change-passphrase", 1, keys.change_passphrase, keys.can_change_passphrase, FILES),
     Procedure("change-seal-key", 2, seal_key.change, seal_key.can_change),
     # Under a corporate CA
     Procedure("renew-same-ca", 2, corporate.renew, corporate.can_renew),

@@ -58,6 +58,24 @@ def step_done(w):
     return lambda: not (w.folder / "admin/root-step").exists()
 
 
+def can_change_passphrase(m):
+    """Earlier releases lack the command."""
+    return m.level >= 9
+
+
+def change_passphrase(w):
+    """To another one and back, because backups of the key have the usual passphrase."""
+    usual, other = ROOT_KEY[1], "other-passphrase"
+    (w.folder / other).write_text("another long passphrase\n")
+
+    def run(former, new):
+        words = ["--passphrase-file", former, "--new-passphrase-file", new]
+        return do(w, "root", "change-passphrase", *words)
+
+    run(usual, other)
+    run(other, usual)
+
+
 def can_distribute_root(m):
     inputs = {"to": ["self-signed"]}
     if m.level >= 7:

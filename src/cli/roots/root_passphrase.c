@@ -1,0 +1,106 @@
+#include "cli/roots/root_passphrase.h"
+
+#include <stdlib.h>
+
+#include "base/fs.h"
+#include "cli/keys/key_uri.h"
+#include "cli/session/root_key.h"
+#include "cli/term/output.h"
+#include "datadir/datadir.h"
+#include "json/json.h"
+#include "pki/pki.h"
+
+/* The file is replaced where it is, or a link's target would keep the former
+ * passphrase. */
+static enum code locate(const char *dir, char path[PATH_MAX], struct err *e)
+{
+	char link[PATH_MAX];
+	enum code rc = fs_join(link, sizeof(link), dir, ROOT_KEY, e);
+
+	return rc == E_OK && realpath(link, path) == NULL
+		   ? fs_error(e, "cannot access", link)
+		   : rc;
+}
+
+/* A root rotation may have put another key there while we prompted. */
+static enum code check_unchanged(
+    const char *path, struct span was, struct err *e)
+{
+	struct buf is = {0};
+	enum code rc = fs_read(path, SESSION_FILE_MAX, &is, e);
+
+	if (rc == E_OK && !span_eq(buf_span(&is), was))
+		rc = err_set(e, E_CONFLICT,
+		    "another command has just replaced %s; run this one again",
+		    path);
+	buf_free(&is);
+	return rc;
+}
+
+static enum code reseal(const struct cli_args *a, const char *path,
+    struct span sealed, struct err *e)
+{
+	struct buf pem = {0}, phrase = {0}, next = {0};
+	enum code rc = passphrase_unseal(a, sealed, &pem, e);
+
+	if (rc == E_OK &&
+	    (rc = passphrase_get_new(a, NEW_PASSPHRASE_FILE, &phrase, e)) ==
+		E_OK &&
+	    (rc = datadir_check_passphrase(buf_span(&phrase), e)) == E_OK &&
+	    (rc = pki_seal(&next, "root key", buf_span(&pem), buf_span(&phrase),
+		 false, e)) == E_OK &&
+	    (rc = check_unchanged(path, sealed, e)) == E_OK)
+		rc = fs_write(path, buf_span(&next), 0600, e);
+	pki_wipe(&pem);
+	pki_wipe(&phrase);
+	buf_free(&next);
+	return rc;
+}
+
+static void print_changed(FILE *f, const char *dir, const char *path)
+{
+	static const char *const others[] = {NEXT_KEY, LAST_KEY};
+
+	(void)fputs("The passphrase of ", f);
+	output_text(f, path);
+	(void)fputs(
+	    " is changed.\n"
+	    "Next: Replace every backup and copy of that file, because they "
+	    "still open with the former passphrase.\n",
+	    f);
+	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+		if (datadir_has(dir, others[i]))
+			(void)fprintf(f,
+			    "%s, of the root rotation, is not changed.\n",
+			    others[i]);
+}
+
+enum code root_passphrase_run(struct cli_args *a, struct err *e)
+{
+	struct buf sealed = {0};
+	char path[PATH_MAX];
+	struct session *s;
+	const char *dir;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK)
+		return rc;
+	dir = root_key_dir(a, s);
+	if ((rc = root_key_catch_up(a, s, e)) == E_OK &&
+	    (rc = root_key_need(a, s, e)) == E_OK &&
+	    (rc = locate(dir, path, e)) == E_OK &&
+	    (rc = datadir_get_private(dir, ROOT_KEY, &sealed, e)) == E_OK)
+		rc = key_uri_is(buf_span(&sealed))
+			 ? err_set(e, E_CONFLICT,
+			       "the root key is in an HSM or KMS and has no "
+			       "passphrase; change its PIN or its access rules "
+			       "with the vendor's tools")
+			 : reseal(a, path, buf_span(&sealed), e);
+	buf_free(&sealed);
+	if (rc == E_OK && a->form == FORM_JSON)
+		return output_pack(
+		    a, e, "{s:o}", "file", json_span(span_str(path)));
+	if (rc == E_OK)
+		print_changed(a->out, dir, path);
+	return rc;
+}
