@@ -40,11 +40,11 @@ ours() { kubectl --context remote --namespace quorate-system "$@"; }
 value_of() { helm get values quorate --kube-context remote --namespace quorate-system -o json | jq -c "$1"; } # jq-expression
 must "a value is set by hand" helm upgrade quorate "$T/reader/rendered/chart" --kube-context remote --namespace quorate-system \
 	--reuse-values --set global.byHand=1
-expect 6 "the file gives another" '==> remote: give the chart' with_file 's/^  remote: {/&values: {networkPolicy: false}, /' apply
+expect 6 "the file gives another" '==> remote: give the chart' with_file 's/^  remote: {/&values: {networkPolicy: false, image: {pullPolicy: IfNotPresent}, sealKey: {secretName: quorate-seal}}, /' apply
 check "which has its effect" fails_with NotFound ours get networkpolicy quorate
-expect 6 "a run with an older file asks about it" 'remote has values that the file no longer states: networkPolicy' apply
+expect 6 "a run with an older file asks about it" 'remote has values that the file no longer states: image.pullPolicy, networkPolicy, sealKey\.' apply
 same "and leaves it" false "$(value_of .networkPolicy)"
-expect 6 "the option takes it out" '==> remote: give the chart its new values, without networkPolicy' apply --drop-values
+expect 6 "the option takes it out" '==> remote: give the chart its new values, without image.pullPolicy, networkPolicy' apply --drop-values
 check "so that the default applies" ours get networkpolicy quorate
 same "the value from Helm stays" 1 "$(value_of .global.byHand)"
 must "an object is changed by hand" ours patch poddisruptionbudget quorate --type merge --patch '{"metadata": {"labels": {"app.kubernetes.io/name": "other"}}}'

@@ -221,7 +221,8 @@ static void ask_to_drop(
 {
 	install_say(in, STEP_ASK,
 	    "the chart in %s has values that the file no longer states: %.*s. "
-	    "Update your copy of the file, or remove them from the chart",
+	    "If your copy of the file is old, update it and run apply again. "
+	    "Only if you have deleted them on purpose, run",
 	    s->n->name, SPAN_ARG(dropped));
 	install_next(
 	    in, "quorate apply -f %s --drop-values", SHELL_WORD(in->f->path));

@@ -1,5 +1,6 @@
 #include "cli/install/stated_values.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "cli/install/objects.h"
@@ -7,10 +8,11 @@
 #define RECORD "quorateStated"
 
 /* Takes out of `values` what only `before` states, unless someone has changed
- * it by hand.  Appends the topmost name that the file has lost, for each. */
+ * it by hand.  Appends the topmost path that the file has lost, for each.
+ * parent: the path of `values`, with a dot at its end unless it is empty. */
 /* NOLINTNEXTLINE(misc-no-recursion): the JSON parser bounds the depth */
-static bool forget(
-    json_t *values, json_t *before, const json_t *now, struct buf *names)
+static bool forget(json_t *values, json_t *before, const json_t *now,
+    const char *parent, struct buf *names)
 {
 	bool any = false;
 	const char *key;
@@ -21,14 +23,17 @@ static bool forget(
 		json_t *is = json_object_get(values, key);
 		const json_t *stays = json_object_get(now, key);
 		bool nested = json_is_object(was) && json_is_object(is);
-		bool lost = nested ? forget(is, was, stays,
-					 stays != NULL ? names : NULL)
-				   : stays == NULL && is != NULL &&
-					 objects_contain(is, was);
+		char path[256];
+		bool lost;
 
+		(void)snprintf(path, sizeof(path), "%s%s.", parent, key);
+		lost = nested ? forget(is, was, stays, path,
+				    stays != NULL ? names : NULL)
+			      : stays == NULL && is != NULL &&
+				    objects_contain(is, was);
 		if (lost && stays == NULL && names != NULL)
-			buf_printf(
-			    names, "%s%s", names->len > 0 ? ", " : "", key);
+			buf_printf(names, "%s%s%s", names->len > 0 ? ", " : "",
+			    parent, key);
 		if (lost && (!nested || json_object_size(is) == 0))
 			(void)json_object_del(values, key);
 		any |= lost;
@@ -48,7 +53,7 @@ json_t *stated_values_next(
 	char *now = json_dumps(given, JSON_COMPACT | JSON_SORT_KEYS);
 	json_t *record = json_pack("{s:{s:s}}", "global", RECORD, now);
 
-	(void)forget(next, before, stated, dropped);
+	(void)forget(next, before, given, "", dropped);
 	if (dropped->failed || json_object_update_recursive(next, copy) != 0 ||
 	    json_object_update_recursive(next, record) != 0) {
 		json_decref(next);

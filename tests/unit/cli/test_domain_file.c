@@ -165,7 +165,7 @@ TEST(a_release_loses_only_the_values_that_the_file_gave_it)
 	v = revised(v, "{a: {x: 1, y: [2]}, b: {z: 3}, c: 4}", "");
 	(void)json_object_set_new(json_object_get(v, "a"), "hand", json_true());
 	(void)json_object_set_new(v, "c", json_integer(5));
-	v = revised(v, "{a: {x: 6}}", "y, b");
+	v = revised(v, "{a: {x: 6}}", "a.y, b");
 	has_values(v, "{a: {x: 6, y: null, hand: true}, b: null, c: 5}");
 }
 
