@@ -109,6 +109,7 @@ check "and as a server" till_cannot_verify 1
 check "it serves the remote's client" served own
 check "and calls the remote's server" till_calls 2
 same "doctor expects the void CRLs" 0 "$(suspension_findings)"
+check "the cluster is blocked" inline --block
 check "there was no quorum" is_offline remote
 must "the servers leave the mesh" kubectl --context remote --namespace shop delete serviceentry,destinationrule -l test=server
 
@@ -116,7 +117,6 @@ must "two administrators recover the remote's node" recovered --revoke-issuers -
 must "it has a quorum" wait_for 60 is_merged remote
 check "till refuses the primary's other keys too" wait_for 60 fails_with 'certificate revoked' served safe
 check "and serves one from the remote" served own
-check "the cluster is blocked" inline --block
 must "the seal key is replaced" eval 'TUTORIAL=$ROOT/docs/how-to/seal-key.md typed previousKey "s/east/remote/; s/ --wait//"'
 check "the node uses the new one" wait_for 60 grep 'seal_key_changed.*key-[0-9]' "$T/log/remote"
 must "and has a quorum" wait_for 60 is_merged remote
