@@ -4,7 +4,7 @@
 # defined in the file beside it.  usage: way.sh [PAGE]
 set -eu
 cd "$(dirname "$0")/../.."
-page=${1:-docs/concepts/architecture.md}
+page=${1:-docs/internals/code-paths.md}
 bad=0
 
 fail() {
