@@ -281,7 +281,7 @@ enum code directory_complete(const struct domain_file *f,
 
 /* ---- quorate operator setup ---- */
 
-static enum code no_operator(
+static void no_operator(
     const struct domain_file *f, const char *name, struct err *e)
 {
 	struct near near = {.word = name};
@@ -289,7 +289,7 @@ static enum code no_operator(
 
 	for (size_t i = 0; i < f->operators_n; i++)
 		near_try(&near, f->operators[i].name);
-	return err_set(e, E_NOTFOUND,
+	(void)err_set(e, E_NOTFOUND,
 	    "the section operators of %s does not list %.64s%s", f->path, name,
 	    near_hint(&near, hint));
 }
@@ -401,8 +401,10 @@ enum code directory_setup_run(struct cli_args *a, struct err *e)
 
 	if (rc == E_OK && (rc = domain_file_read(&f, a, e)) == E_OK &&
 	    ((me = domain_operator(f, span_str(a->operands[0]))) == NULL ||
-		me == &f->backup.op))
-		rc = no_operator(f, a->operands[0], e);
+		me == &f->backup.op)) {
+		no_operator(f, a->operands[0], e);
+		rc = E_NOTFOUND;
+	}
 	if (rc == E_OK && (rc = domain_read_keys(f, a, e)) == E_OK &&
 	    (rc = directory_find(f, a, dir, e)) == E_OK &&
 	    (rc = domain_key_path(f, me, path, e)) == E_OK)
