@@ -70,7 +70,7 @@ static enum code from_terminal(const char *prompt, const char *once_more,
 	if (rc == E_OK && once_more != NULL &&
 	    !span_eq(buf_span(out), buf_span(&again)))
 		rc = err_set(e, E_INVAL,
-		    "the two passphrases differ; nothing was created");
+		    "the two passphrases differ; nothing was written");
 	close(tty);
 	pki_wipe(&again);
 	return rc == E_OK ? first_line(out, "the terminal", e) : rc;

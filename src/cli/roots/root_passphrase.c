@@ -1,6 +1,8 @@
 #include "cli/roots/root_passphrase.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/fs.h"
 #include "cli/keys/key_uri.h"
@@ -11,15 +13,47 @@
 #include "pki/pki.h"
 
 /* The file is replaced where it is, or a link's target would keep the former
- * passphrase. */
+ * passphrase.  Under sudo, the new file would lock its owner out. */
 static enum code locate(const char *dir, char path[PATH_MAX], struct err *e)
 {
 	char link[PATH_MAX];
 	enum code rc = fs_join(link, sizeof(link), dir, ROOT_KEY, e);
+	struct stat st;
 
-	return rc == E_OK && realpath(link, path) == NULL
-		   ? fs_error(e, "cannot access", link)
-		   : rc;
+	if (rc != E_OK)
+		return rc;
+	if (realpath(link, path) == NULL || stat(path, &st) != 0)
+		return fs_error(e, "cannot access", link);
+	return st.st_uid == geteuid() ? E_OK
+				      : err_set(e, E_DENIED,
+					    "%s belongs to another user; run "
+					    "this command as that user",
+					    path);
+}
+
+/* Otherwise its owner would replace the root's backups with another key. */
+static enum code check_is_root(
+    const struct session *s, const char *path, struct span pem, struct err *e)
+{
+	struct buf root = {0}, wanted = {0}, spki = {0};
+	EVP_PKEY *key = NULL;
+	enum code rc = pki_key_from_pem(pem, &key, e);
+
+	if (rc == E_OK && (rc = pki_key_spki(&spki, key, e)) == E_OK &&
+	    (rc = pki_pem_first(
+		 buf_span(&s->root_pem), "CERTIFICATE", &root, e)) == E_OK &&
+	    (rc = pki_cert_spki(&wanted, buf_span(&root), e)) == E_OK &&
+	    !span_eq(buf_span(&spki), buf_span(&wanted)))
+		rc = err_set(e, E_CONFLICT,
+		    "%s is not the key of the root that your operator "
+		    "directory knows; check --root-key-dir, or run quorate "
+		    "audit if the root has been rotated",
+		    path);
+	EVP_PKEY_free(key);
+	buf_free(&root);
+	buf_free(&wanted);
+	buf_free(&spki);
+	return rc;
 }
 
 /* A root rotation may have put another key there while we prompted. */
@@ -37,13 +71,15 @@ static enum code check_unchanged(
 	return rc;
 }
 
-static enum code reseal(const struct cli_args *a, const char *path,
+static enum code reseal(const struct session *s, const char *path,
     struct span sealed, struct err *e)
 {
+	const struct cli_args *a = s->args;
 	struct buf pem = {0}, phrase = {0}, next = {0};
 	enum code rc = passphrase_unseal(a, sealed, &pem, e);
 
 	if (rc == E_OK &&
+	    (rc = check_is_root(s, path, buf_span(&pem), e)) == E_OK &&
 	    (rc = passphrase_get_new(a, NEW_PASSPHRASE_FILE, &phrase, e)) ==
 		E_OK &&
 	    (rc = datadir_check_passphrase(buf_span(&phrase), e)) == E_OK &&
@@ -65,8 +101,9 @@ static void print_changed(FILE *f, const char *dir, const char *path)
 	output_text(f, path);
 	(void)fputs(
 	    " is changed.\n"
-	    "Next: Replace every backup and copy of that file, because they "
-	    "still open with the former passphrase.\n",
+	    "Next: Replace every backup and copy of this key, because they "
+	    "still open with the former passphrase. Keep the keys of earlier "
+	    "roots, which older backups of the log need.\n",
 	    f);
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
 		if (datadir_has(dir, others[i]))
@@ -95,7 +132,7 @@ enum code root_passphrase_run(struct cli_args *a, struct err *e)
 			       "the root key is in an HSM or KMS and has no "
 			       "passphrase; change its PIN or its access rules "
 			       "with the vendor's tools")
-			 : reseal(a, path, buf_span(&sealed), e);
+			 : reseal(s, path, buf_span(&sealed), e);
 	buf_free(&sealed);
 	if (rc == E_OK && a->form == FORM_JSON)
 		return output_pack(

@@ -40,6 +40,13 @@ mkfifo slow
 expect 1 "a key that is replaced meanwhile is noticed" 'has just replaced' change third slow
 check "and is not overwritten" cmp first.key safe/root.key
 
+must "another trust domain exists" quorate init --trust-domain other.test --cluster far --data far --admin other \
+	--listen "$NET.9" --passphrase-file passphrase --cheap-sealing
+expect 1 "its key is refused" 'not the key of the root' change passphrase second --root-key-dir other
+if [ "$EUID" -eq 0 ] && chown 65534 other/root.key 2>/dev/null; then
+	expect 1 "so is another user's file" 'belongs to another user' change passphrase second --root-key-dir other
+fi
+
 must "a rotation begins" q root rotate --passphrase-file passphrase
 expect 0 "the next root's key is named as unchanged" 'next-root.key, of the root rotation, is not changed' change passphrase second
 
