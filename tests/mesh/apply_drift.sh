@@ -47,6 +47,12 @@ same "and leaves it" false "$(value_of .networkPolicy)"
 expect 6 "the option takes it out" '==> remote: give the chart its new values, without image.pullPolicy, networkPolicy' apply --drop-values
 check "so that the default applies" ours get networkpolicy quorate
 same "the value from Helm stays" 1 "$(value_of .global.byHand)"
+seal_secret() { # name
+	helm upgrade quorate "$T/reader/rendered/chart" --kube-context remote --namespace quorate-system --reuse-values --set "sealKey.secretName=$1"
+}
+must "Helm names another seal key" seal_secret other
+expect 6 "which the default does not replace unasked" 'ask +the chart in remote .* sealKey.secretName' apply --dry-run
+must "Helm names the former one" seal_secret quorate-seal
 must "an object is changed by hand" ours patch poddisruptionbudget quorate --type merge --patch '{"metadata": {"labels": {"app.kubernetes.io/name": "other"}}}'
 must "and another is deleted" ours delete networkpolicy quorate
 same "Helm's conflict leaves the step undone" 'do blocked' \

@@ -291,6 +291,22 @@ static enum code has_objects(
 	return rc;
 }
 
+static const char *seal_secret_of(const json_t *values)
+{
+	return output_string(json_object_get(values, "sealKey"), "secretName");
+}
+
+/* The default Secret would replace one that was named with Helm. */
+static bool loses_seal_key(
+    const json_t *release, const json_t *values, const json_t *given)
+{
+	const char *had = seal_secret_of(json_object_get(release, "config"));
+
+	return had[0] != '\0' && seal_secret_of(given)[0] == '\0' &&
+	       strcmp(seal_secret_of(values), OBJECTS_SEAL_SECRET) == 0 &&
+	       strcmp(had, OBJECTS_SEAL_SECRET) != 0;
+}
+
 enum code install_chart(
     struct install *in, struct site *s, json_t *values, struct err *e)
 {
@@ -304,7 +320,9 @@ enum code install_chart(
 	json_t *next = stated_values_next(
 	    json_object_get(release, "config"), values, given, &dropped);
 
-	if (rc == E_OK && next == NULL)
+	if (dropped.len == 0 && loses_seal_key(release, values, given))
+		buf_printf(&dropped, "sealKey.secretName");
+	if (rc == E_OK && (next == NULL || dropped.failed))
 		rc = err_nomem(e);
 	if (rc == E_OK && deployed)
 		rc = has_objects(s, release, &whole, e);
