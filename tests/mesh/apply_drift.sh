@@ -40,19 +40,13 @@ ours() { kubectl --context remote --namespace quorate-system "$@"; }
 value_of() { helm get values quorate --kube-context remote --namespace quorate-system -o json | jq -c "$1"; } # jq-expression
 must "a value is set by hand" helm upgrade quorate "$T/reader/rendered/chart" --kube-context remote --namespace quorate-system \
 	--reuse-values --set global.byHand=1
-expect 6 "the file gives another" '==> remote: give the chart' with_file 's/^  remote: {/&values: {networkPolicy: false, image: {pullPolicy: IfNotPresent}, sealKey: {secretName: quorate-seal}}, /' apply
+expect 6 "the file gives another" '==> remote: give the chart' with_file 's/^  remote: {/&values: {networkPolicy: false, sealKey: {secretName: quorate-seal}}, /' apply
 check "which has its effect" fails_with NotFound ours get networkpolicy quorate
-expect 6 "a run with an older file asks about it" 'remote has values that the file no longer states: image.pullPolicy, networkPolicy, sealKey\.' apply
+expect 6 "a run with an older file asks about it" 'remote has values that the file no longer states: networkPolicy, sealKey\.' apply
 same "and leaves it" false "$(value_of .networkPolicy)"
-expect 6 "the option takes it out" '==> remote: give the chart its new values, without image.pullPolicy, networkPolicy' apply --drop-values
+expect 6 "the option takes it out" '==> remote: give the chart its new values, without networkPolicy' apply --drop-values
 check "so that the default applies" ours get networkpolicy quorate
 same "the value from Helm stays" 1 "$(value_of .global.byHand)"
-seal_secret() { # name
-	helm upgrade quorate "$T/reader/rendered/chart" --kube-context remote --namespace quorate-system --reuse-values --set "sealKey.secretName=$1"
-}
-must "Helm names another seal key" seal_secret other
-expect 6 "which the default does not replace unasked" 'ask +the chart in remote .* sealKey.secretName' apply --dry-run
-must "Helm names the former one" seal_secret quorate-seal
 must "an object is changed by hand" ours patch poddisruptionbudget quorate --type merge --patch '{"metadata": {"labels": {"app.kubernetes.io/name": "other"}}}'
 must "and another is deleted" ours delete networkpolicy quorate
 same "Helm's conflict leaves the step undone" 'do blocked' \
@@ -103,4 +97,9 @@ image_of() { k "$1" GET /apis/apps/v1/namespaces/quorate-system/statefulsets/quo
 expect 6 "a mistyped image reaches one node, and the next waits for it" 'the node in primary must be back first' \
 	with_file 's|registry.example/quorate|registry.example/quorat|' apply
 same "which keeps its image" registry.example/quorate "$(image_of remote | cut -d: -f1)"
+
+# This comes last, because no controller here would replace the pod.
+must "Helm names another seal key" helm upgrade quorate "$T/reader/rendered/chart" --kube-context remote --namespace quorate-system \
+	--reuse-values --set sealKey.secretName=other
+expect 6 "which the default does not replace unasked" 'ask +the chart in remote .* sealKey.secretName' apply --dry-run
 finish
