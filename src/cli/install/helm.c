@@ -320,8 +320,11 @@ enum code install_chart(
 	json_t *next = stated_values_next(
 	    json_object_get(release, "config"), values, given, &dropped);
 
-	if (dropped.len == 0 && loses_seal_key(release, values, given))
-		buf_printf(&dropped, "sealKey.secretName");
+	if (loses_seal_key(release, values, given) &&
+	    (dropped.len == 0 || memmem(dropped.p, dropped.len, "sealKey",
+				     strlen("sealKey")) == NULL))
+		buf_printf(&dropped, "%ssealKey.secretName",
+		    dropped.len > 0 ? ", " : "");
 	if (rc == E_OK && (next == NULL || dropped.failed))
 		rc = err_nomem(e);
 	if (rc == E_OK && deployed)
