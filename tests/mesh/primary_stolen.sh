@@ -30,6 +30,7 @@ token_kept() {
 }
 as_primary() { kubectl --cache-dir "$T/reader/.kube/cache" --kubeconfig "$T/kept" "$@"; }
 reads_seal_key() { as_primary get --raw /api/v1/namespaces/quorate-system/secrets/quorate-seal; }
+seal_key() { kubectl --context remote --namespace quorate-system get secret quorate-seal -o json | holds .data.key; }
 
 # Its pods keep running, and reach only their own API server.
 primary_cut_off() {
@@ -117,9 +118,6 @@ must "two administrators recover the remote's node" recovered --revoke-issuers -
 must "it has a quorum" wait_for 60 is_merged remote
 check "till refuses the primary's other keys too" wait_for 60 fails_with 'certificate revoked' served safe
 check "and serves one from the remote" served own
-must "the seal key is replaced" eval 'TUTORIAL=$ROOT/docs/how-to/seal-key.md typed previousKey "s/east/remote/; s/ --wait//"'
-check "the node uses the new one" wait_for 60 grep 'seal_key_changed.*key-[0-9]' "$T/log/remote"
-must "and has a quorum" wait_for 60 is_merged remote
 check "the stolen node ran throughout" node_runs primary
 check "and so did its istiod" ip netns exec "pod-$NET.111" curl -sS --fail --max-time 5 http://127.0.0.1:8080/ready
 
@@ -133,6 +131,24 @@ primary_istiod_new "$NET.114"
 primary_takes_over bag
 check "till still refuses the stolen node's keys" fails_with 'certificate revoked' served stolen
 check "and the remote its token" fails_with 'Unauthorized|must be logged in' reads_seal_key
+
+# ---- The thief may have the remote's issuer keys too, with which own was signed ----
+
+leaked=$(seal_key)
+check "till accepts a key that the remote's former node certified" served own
+must "that node is removed" typed_approval runbook 'member remove'
+expect 6 "its volume and seal key are deleted, and apply waits for an approval" \
+	'Node remote was removed .quorate issuer approve' runbook 'creates a seal key'
+check "the remote has a new seal key" seal_key
+check "which is not the one that leaked" test "$(seal_key)" != "$leaked"
+must "the new node is approved" typed_approval runbook 'approve remote'
+must "and votes" wait_for 60 node_voter remote
+mv "$T/own" "$T/forged"
+must "it certifies own" key_from remote own
+must "the former node's issuers are revoked" typed_approval runbook 'issuer revoke remote'
+check "till refuses what the former node's keys signed" wait_for 60 fails_with 'certificate revoked' served forged
+check "and serves a key from the new node" served own
+check "the new node can be restored" wait_for 30 q member restore remote --kube-context remote --dry-run
 
 refused_throughout
 finish
