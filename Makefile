@@ -377,7 +377,8 @@ install: all $(LIBQUORATE) install-manual
 
 # What is the same on every architecture.  The files that messages name keep the paths
 # that they have here, under share/doc/quorate.
-MANUAL := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE docs \
+MANUAL := README.md CHANGELOG.md SECURITY.md LICENSE \
+	$(filter-out docs/internals,$(wildcard docs/*)) \
 	$(addprefix deploy/,README.md haproxy.cfg helm istio prometheus systemd)
 install-manual: $(B)/bin/quorate
 	install -d $(addprefix $(DESTDIR)$(PREFIX)/share/,doc/quorate man/man1 man/man5 man/man8)

@@ -32,7 +32,7 @@ static const char *refusal(int status)
 	case 422:
 		return "the log witness has seen a different log under this "
 		       "name: "
-		       "see docs/how-to/log-witnesses.md";
+		       "see docs/how-to/verify-log.md";
 	default: return "contact the operator of the log witness";
 	}
 }

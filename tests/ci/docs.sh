@@ -14,6 +14,8 @@ printf '%s\n' '## By `serial` number' '[Index](../README.md), `src/a.c`' '```' '
 mkdir -p tests/transcripts && printf '%s\n' '$ quorate status' 'It is down.' 'Start it.' >tests/transcripts/down.txt
 printf '%s\n' '  ```console' '  It is down.' '  Start it.' '  ```' >>docs/how-to/revoke.md
 echo '/* See docs/how-to/revoke.md. */' >src/a.c
+printf '%s\n' '# Moved' 'See [Revoke](revoke.md).' >docs/how-to/old.md
+mkdir docs/internals && echo '# Raft' >docs/internals/raft.md && echo '[Raft](internals/raft.md)' >>docs/README.md
 check "a sound manual passes" tests/lint/docs.sh
 
 finds() { # claim pattern file line
@@ -30,6 +32,9 @@ mkdir tests/releases
 finds "a heading that a release links to" 'links.txt: docs/README.md#gone does not' tests/releases/links.txt docs/README.md#gone
 finds "a quoted output that has changed" 'no transcript has the block that begins: It is down' \
 	docs/how-to/revoke.md $'```console\nIt is down.\nStop it.\n```'
+finds "a message that names a page that has moved" 'a.c: docs/how-to/old.md has moved' src/a.c 'puts("see docs/how-to/old.md");'
+finds "a guide that sends operators to the internals" 'revoke.md: docs/internals/raft.md is not installed' \
+	docs/how-to/revoke.md '[x](../internals/raft.md)'
 finds "a page that the index lacks" 'docs/new.md: docs/README.md does not list it' docs/new.md '# New'
 
 rm -rf .git

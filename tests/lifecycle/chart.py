@@ -1,6 +1,6 @@
 """Nodes that the Helm chart installs, and that commands reach with --kube-context.
 
-The image has no PKCS#11 module (docs/how-to/hsm.md), so issuer keys are always files."""
+The image has no PKCS#11 module (docs/how-to/hsm-and-kms.md), so issuer keys are always files."""
 
 import itertools
 import re

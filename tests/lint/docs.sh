@@ -6,6 +6,8 @@
 #   - each runbook_url of an alert names a page and a heading
 #   - so does each link of a past release, in tests/releases/links.txt
 #   - the index links to each page, or to the index of that page's subdirectory
+#   - a page with the title "Moved" is for the links of past releases alone
+#   - no tutorial, how-to guide or runbook links to the internals, which are not installed
 #   - each code block that is marked "console" quotes a tested transcript
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
@@ -80,6 +82,7 @@ files | LC_ALL=C awk '
 			if (line ~ /^ *```console$/) add_quote(file, line)
 			else if (line ~ /^ *```/) fenced = !fenced
 			if (fenced) continue
+			if (line == "# Moved") moved[file]
 			if (line ~ /^#+ /) add_heading(file, line)
 			add_links(file, line)
 			add_paths(file, line, "`(src|raft|tests|tools|deploy|chaos|docs)/[A-Za-z0-9_./-]+`")
@@ -105,11 +108,14 @@ files | LC_ALL=C awk '
 		for (reference in wanted) {
 			split(reference, r, SUBSEP)
 			if (!(r[2] in exists)) fail(r[1] ": " r[2] " does not exist")
+			if (r[2] in moved && r[1] != "tests/releases/links.txt") fail(r[1] ": " r[2] " has moved")
+			if (r[1] ~ /^docs\/(tutorials|how-to|runbooks)\// && r[2] ~ /^docs\/internals\//)
+				fail(r[1] ": " r[2] " is not installed for operators")
 		}
 		for (quote in quotes)
 			if (split(quote, r, SUBSEP) && !index("\n" transcripts, "\n" r[2]))
 				fail(r[1] ": no transcript has the block that begins: " substr(r[2], 1, index(r[2], "\n") - 1))
 		for (page in pages)
-			if (!is_indexed(page)) fail(page ": " index_page " does not list it")
+			if (!(page in moved) && !is_indexed(page)) fail(page ": " index_page " does not list it")
 		exit bad
 	}' | sort

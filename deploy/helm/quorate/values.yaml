@@ -64,7 +64,7 @@ excludeNamespaces: []
 config: {}
 # A Secret to mount at /etc/quorate-files, for settings that name a file, such as outside.roots.
 filesFrom: ""
-# A Secret with HTTPS_PROXY, HTTP_PROXY or NO_PROXY for the node; see docs/how-to/http-proxy.md.
+# A Secret with HTTPS_PROXY, HTTP_PROXY or NO_PROXY for the node; see docs/how-to/network.md.
 proxyFrom: ""
 
 # The key that encrypts the node's private keys; see docs/how-to/seal-key.md.

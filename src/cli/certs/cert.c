@@ -588,7 +588,7 @@ const struct cli_command cli_cert[] = {
 	    {"--dry-run", NULL, "check and count them without importing",
 		CLI_PLAIN},
 	    {0}},
-	.page = "docs/how-to/import-certificates.md",
+	.page = "docs/how-to/search-and-export.md",
 	.examples =
 	    {{"Import an export of EJBCA, with its CA certificate and CRL",
 		"export/ issuing-ca.pem issuing-ca.crl --source ejbca"}}},

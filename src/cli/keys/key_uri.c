@@ -68,7 +68,7 @@ static enum code unknown(const char *option, struct err *e)
 {
 	return err_set(e, E_INVAL,
 	    "%s is not a PKCS#11 URI (pkcs11:...) or a KMS URI, such as "
-	    "awskms:key-id=ID; docs/how-to/kms.md lists the schemes",
+	    "awskms:key-id=ID; docs/how-to/hsm-and-kms.md lists the schemes",
 	    option);
 }
 

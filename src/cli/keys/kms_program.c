@@ -162,7 +162,7 @@ enum code kms_program_run(const char *verb, const char *uri,
 	rc = failure == 0
 		 ? collect(&c, out, e)
 		 : err_set(e, E_UNAVAILABLE,
-		       "cannot run the program: %s; docs/how-to/kms.md says "
+		       "cannot run the program: %s; docs/how-to/hsm-and-kms.md says "
 		       "how to install or choose it",
 		       strerror(failure));
 	if (failure == 0 && c.pid != 0) {

@@ -65,7 +65,7 @@ const struct cli_command cli_log[] = {
 		"with --after: exit after printing the existing events",
 		CLI_PLAIN},
 	    {0}},
-	.page = "docs/how-to/audit-events.md",
+	.page = "docs/how-to/monitor.md",
 	.examples = {{"Watch new events", ""},
 	    {"Export all events so far, one JSON object per line",
 		"-o json --after 0 --once >events.jsonl"}}},

@@ -287,7 +287,7 @@ const struct cli_command cli_report[] = {
 		"with --snapshot: the trusted root certificate (PEM)",
 		CLI_PLAIN},
 	    {0}},
-	.page = "docs/how-to/compliance-report.md",
+	.page = "docs/how-to/verify-log.md",
 	.examples = {{"Report on the last 90 days",
 			 "--since 90d --out quarter.html"},
 	    {"Report from a backup, without any node; root.pem is the operator "

@@ -1,5 +1,5 @@
 /* egress.h -- Chooses the HTTP proxy for a server, and reads and writes the
- * messages of CONNECT (docs/how-to/http-proxy.md).  No I/O; any thread.
+ * messages of CONNECT (docs/how-to/network.md).  No I/O; any thread.
  * No text here quotes a proxy's URL or response, which may hold a password. */
 #ifndef QUORATE_HTTP_EGRESS_H
 #define QUORATE_HTTP_EGRESS_H

@@ -9,7 +9,7 @@
 
 #define EARLY_S (60 * 86400ULL)
 #define PAGE "(docs/how-to/long-lived-certificates.md)"
-#define KEY_PAGE "(docs/how-to/shared-issuer-key.md)"
+#define KEY_PAGE "(docs/how-to/long-lived-certificates.md)"
 
 static bool has_recovery_copy(
     const struct ca_view *v, const struct ca_issuer *is)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Certificates with DNS names: Istio's control plane gets its own, as
-# docs/how-to/dns-names.md says, and nobody else does.
+# docs/how-to/workload-certificates.md says, and nobody else does.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"

@@ -68,7 +68,7 @@ expect 1 "a root's wrong signature is refused" 'does not match the pinned public
 
 mkdir -m 700 bob && cp alice/{root.pem,servers,trust-domain} bob
 check "the manual's commands make an operator directory" env -C bob URI="$kms/bob" bash -ec \
-	"$(block_of "$ROOT/docs/how-to/kms.md" force_pubkey | sed "s|step-kms-plugin|$QUORATE_KMS_PROGRAM|")"
+	"$(block_of "$ROOT/docs/how-to/hsm-and-kms.md" force_pubkey | sed "s|step-kms-plugin|$QUORATE_KMS_PROGRAM|")"
 check "its public key is registered" q operator add bob --pubkey bob/public.pem
 check "it signs a change" q policy set --ttl-default 11h --identity bob
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Where a shared issuer's key lives: docs/how-to/shared-issuer-key.md.
+# Where a shared issuer's key lives: docs/how-to/long-lived-certificates.md.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"

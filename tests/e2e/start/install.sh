@@ -26,7 +26,8 @@ all_installed() { # path...
 check "messages name runbooks" grep -qx docs/runbooks/no-quorum.md <<<"$named"
 # shellcheck disable=SC2086 # words
 check "and each file that they name is installed" all_installed $named
-check "so are the alerts and the dashboard" all_installed deploy/prometheus/{quorate.rules.yml,board.json}
+check "the pages for contributors are not" test ! -e "$prefix/share/doc/quorate/docs/internals"
+check "the alerts and the dashboard are installed" all_installed deploy/prometheus/{quorate.rules.yml,board.json}
 
 # What bash offers for the last of these words.
 # shellcheck disable=SC1091,SC2030

@@ -331,7 +331,7 @@ node_pod_routed() { # cluster
 	on "$1" iptables-save -t nat | grep -F "quorate-clusters:https -> $(node_pod "$1" .status.podIP):"
 }
 
-# A pod in shop that mounts a certificate, as docs/how-to/pod-certificates.md has it.
+# A pod in shop that mounts a certificate, as docs/how-to/workload-certificates.md has it.
 shop_pod_new() { # cluster pod account
 	kubectl --context "$1" apply -f - <<E
 apiVersion: v1
@@ -353,7 +353,7 @@ spec:
   - name: c
     image: localhost/busybox:1
     volumeMounts: [{name: identity, mountPath: /identity}]
-$(block_of "$ROOT/docs/how-to/pod-certificates.md" podCertificate: | sed 's/^/  /')
+$(block_of "$ROOT/docs/how-to/workload-certificates.md" podCertificate: | sed 's/^/  /')
 E
 }
 

@@ -75,7 +75,7 @@ standby_is_prepared
 
 # ---- The drill ----
 
-drill() { TUTORIAL=$ROOT/docs/how-to/revocation-drill.md typed "$@"; } # text [what sed changes in it]
+drill() { TUTORIAL=$ROOT/docs/how-to/check-a-mesh.md typed "$@"; } # text [what sed changes in it]
 
 must "the drill's thief gets a key" drill 'run thief' 's|curlimages/curl|localhost/curl:1|'
 check "its call is served" wait_for 20 drill till.shop
