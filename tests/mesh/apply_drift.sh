@@ -88,6 +88,16 @@ must "it syncs the other" helm upgrade quorate "$T/reader/rendered/chart" --kube
 must "the backup job is deleted there" kubectl --context remote --namespace quorate-system delete cronjob quorate-backup
 expect 6 "which is noticed under GitOps too" 'let your GitOps controller sync .* to cluster remote' \
 	with_file 's/^install:/&\n  by: gitops/' apply
+job_has() { ours get secret quorate-backup -o json | holds -j --arg f "$1" '.data[$f] | @base64d'; } # entry
+job_key=$(job_has operator.key)
+for step in distributed activated; do
+	must "the next root is $step" q root rotate --force --passphrase-file "$T/passphrase"
+done
+expect 6 "a dry run finds that the backup job has the former root" 'do +remote: give the backup job the current root' apply --dry-run
+expect 6 "a run replaces it" '==> remote: give the backup job the current root' apply
+alike "with the new one" "$(<"$QUORATE_IDENTITY/root.pem")" "$(job_has root.pem)"
+alike "and leaves the job's key" "$job_key" "$(job_has operator.key)"
+must "the file gets the new root's hash" edit "s/sha256: .*/sha256: \"$(openssl x509 -in "$QUORATE_IDENTITY/root.pem" -outform DER | sha256sum | cut -d' ' -f1)\"/"
 must "the backup job's Secret is lost" kubectl --context remote --namespace quorate-system delete secret quorate-backup
 expect 6 "its operator must go first" 'Operator backup has another key .after quorate operator remove backup' apply
 

@@ -1,10 +1,13 @@
 /* backup.c -- The auditor of the backup job.  Its key exists only in the job's
- * Secret, from which each run reads the public half. */
+ * Secret, from which each run reads the public half.  The job cannot write its
+ * Secret, so a run also gives it the root that a rotation has activated. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "cli/domain/directory.h"
 #include "cli/install/install.h"
+#include "json/json.h"
 
 static enum code put_secret(struct install *in, const struct kubectl *k,
     struct span key, struct span cert, struct err *e)
@@ -41,6 +44,64 @@ static enum code create(struct install *in, const struct kubectl *k,
 	return rc;
 }
 
+static enum code has_root(
+    const struct kubectl *k, struct span root, bool *has, struct err *e)
+{
+	struct buf pem = {0}, der = {0};
+	json_t *secret = NULL;
+	enum code rc =
+	    kubectl_get(k, "secret", DOMAIN_BACKUP_SECRET, &secret, e);
+
+	*has =
+	    rc == E_OK &&
+	    json_base64_take(json_object_get(secret, "data"), "root.pem", &pem,
+		NULL) == E_OK &&
+	    pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, NULL) == E_OK &&
+	    span_eq(buf_span(&der), root);
+	json_decref(secret);
+	buf_free(&pem);
+	buf_free(&der);
+	return rc;
+}
+
+static enum code put_root(
+    const struct kubectl *k, struct span root, struct err *e)
+{
+	struct buf pem = {0};
+	json_t *patch;
+	char *text;
+	enum code rc = pki_pem_add(&pem, "CERTIFICATE", root, e);
+
+	if (rc == E_OK) {
+		patch = json_pack(
+		    "{s:{s:s%}}", "stringData", "root.pem", pem.p, pem.len);
+		text = patch == NULL ? NULL : json_dumps(patch, JSON_COMPACT);
+		rc = text == NULL ? err_nomem(e)
+				  : kubectl_patch(k, "secret",
+					DOMAIN_BACKUP_SECRET, text, e);
+		json_decref(patch);
+		free(text);
+	}
+	buf_free(&pem);
+	return rc;
+}
+
+static enum code follow_root(struct install *in, const struct kubectl *k,
+    struct span root, struct err *e)
+{
+	bool has;
+	enum code rc = has_root(k, root, &has, e);
+
+	if (rc != E_OK || has)
+		return rc;
+	return install_do(in,
+		   "%s: give the backup job the current root, "
+		   "Secret " DOMAIN_BACKUP_SECRET,
+		   in->f->backup.node)
+		   ? put_root(k, root, e)
+		   : E_OK;
+}
+
 /* While another key has the name, the comparison reports that. */
 enum code install_backup_key(struct install *in, struct err *e)
 {
@@ -49,11 +110,14 @@ enum code install_backup_key(struct install *in, struct err *e)
 	const struct ca_view *v;
 	enum code rc = domain_read_backup_key(f, e);
 
-	if (rc != E_OK || f->backup.node == NULL || f->backup.op.spki.len > 0 ||
-	    (rc = session_seen(in->s, &v, e)) != E_OK ||
-	    wanted_live_operator(v, DOMAIN_BACKUP) != NULL)
+	if (rc != E_OK || f->backup.node == NULL ||
+	    (rc = session_seen(in->s, &v, e)) != E_OK)
 		return rc;
 	k.context = domain_node(f, span_str(f->backup.node))->context;
+	if (f->backup.op.spki.len > 0)
+		return follow_root(in, &k, v->root_cert, e);
+	if (wanted_live_operator(v, DOMAIN_BACKUP) != NULL)
+		return E_OK;
 	return install_do(in,
 		   "%s: create the backup job's auditor, "
 		   "Secret " DOMAIN_BACKUP_SECRET,

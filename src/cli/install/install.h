@@ -131,7 +131,8 @@ enum code install_chart(struct install *in, struct site *s, json_t *values,
  * does not know. */
 enum code install_check_values(
     const struct install *in, struct err *e) MUST_CHECK;
-/* backup.c: sets the key of the backup job's auditor, which it creates. */
+/* backup.c: sets the key of the backup job's auditor, which it creates, and
+ * keeps that auditor's root current. */
 enum code install_backup_key(struct install *in, struct err *e) MUST_CHECK;
 
 #endif
