@@ -126,7 +126,8 @@ static enum code ask_signature(const struct kms_key *k, const uint8_t *digest,
 	    (base64_decode(sig, buf_span(&text), BASE64_STD, NULL) != E_OK ||
 		sig->len == 0))
 		rc = err_set(e, E_INVAL,
-		    "expected a signature in base64; see docs/how-to/hsm-and-kms.md");
+		    "expected a signature in base64; see "
+		    "docs/how-to/hsm-and-kms.md");
 	if (rc == E_OK &&
 	    !verifies(k, span_of(digest, digest_len(k)), buf_span(sig)))
 		rc = err_set(e, E_CONFLICT,

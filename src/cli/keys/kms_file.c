@@ -149,7 +149,8 @@ enum code kms_public_key_read(struct span pem, struct buf *spki, struct err *e)
 	if (pem.len > KMS_TEXT_MAX ||
 	    pki_pem_first(pem, "PUBLIC KEY", spki, NULL) != E_OK)
 		return err_set(e, E_INVAL,
-		    "expected a public key in PEM; see docs/how-to/hsm-and-kms.md");
+		    "expected a public key in PEM; see "
+		    "docs/how-to/hsm-and-kms.md");
 	if ((ca_key_kind(buf_span(spki)) & CA_ROOT_KINDS) == 0)
 		return err_set(e, E_INVAL,
 		    "the key is not P-256, P-384 or RSA of 2048, 3072 or 4096 "

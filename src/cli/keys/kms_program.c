@@ -159,12 +159,12 @@ enum code kms_program_run(const char *verb, const char *uri,
 		return err_set(e, E_IO, "making a pipe: %s", strerror(errno));
 	c.output = ends[0];
 	failure = spawn(&c, args, ends[1]);
-	rc = failure == 0
-		 ? collect(&c, out, e)
-		 : err_set(e, E_UNAVAILABLE,
-		       "cannot run the program: %s; docs/how-to/hsm-and-kms.md says "
-		       "how to install or choose it",
-		       strerror(failure));
+	rc = failure == 0 ? collect(&c, out, e)
+			  : err_set(e, E_UNAVAILABLE,
+				"cannot run the program: %s; "
+				"docs/how-to/hsm-and-kms.md says "
+				"how to install or choose it",
+				strerror(failure));
 	if (failure == 0 && c.pid != 0) {
 		stop(&c);
 		if (terminal) /* a prompt may have turned the echo off */
