@@ -143,11 +143,10 @@ check "the remote has a new seal key" seal_key
 check "which is not the one that leaked" test "$(seal_key)" != "$leaked"
 must "the new node is approved" typed_approval runbook 'approve remote'
 must "and votes" wait_for 60 node_voter remote
-mv "$T/own" "$T/forged"
-must "it certifies own" key_from remote own
+must "it certifies fresh" key_from remote fresh
 must "the former node's issuers are revoked" typed_approval runbook 'issuer revoke remote'
-check "till refuses what the former node's keys signed" wait_for 60 fails_with 'certificate revoked' served forged
-check "and serves a key from the new node" served own
+check "till refuses what the former node's keys signed" wait_for 60 fails_with 'certificate revoked' served own
+check "and serves a key from the new node" served fresh
 check "the new node can be restored" wait_for 30 q member restore remote --kube-context remote --dry-run
 
 refused_throughout
