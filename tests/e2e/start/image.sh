@@ -1,8 +1,8 @@
 #!/bin/bash
 # The container image, without a registry or a daemon: what its digests say,
 # that it is made the same twice, and a node that runs with nothing but its
-# files.  Only this machine's architecture: tests/cross has the other.  Needs
-# root for chroot; about 30 s.
+# files, and the command in it.  Only this machine's architecture:
+# tests/cross has the other.  Needs root for chroot; about 30 s.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
@@ -77,4 +77,55 @@ same "it takes X25519MLKEM768, which Istio's COMPLIANCE_POLICY=pqc offers, and n
 	"handshake alert" "$(hello_with 11ec) $(hello_with 7a7a)"
 expect 0 "the command is there too" 'quorate [0-9]' \
 	chroot --userspec=65532:65532 "$T/root" /usr/bin/quorate --version
+
+# ---- The command on a Mac, as deploy/README.md has it ----
+
+# There is no Docker engine here.  This does what the page's options ask of one.
+cat >"$T/docker" <<'END'
+root=$(dirname "$0")/root environment=()
+[ "$1" = run ] && shift
+while [[ $1 = --* ]]; do
+	case $1 in
+	--rm | --interactive) shift && continue ;;
+	--user) user=$2 ;;
+	--env) environment+=("$2") ;;
+	--workdir) workdir=$2 ;;
+	--entrypoint) program=$2 ;;
+	--volume) mkdir -p "$root${2#*:}" && mount --bind "${2%%:*}" "$root${2#*:}" ;;
+	*) echo "docker: unknown option $1" >&2 && exit 125 ;;
+	esac
+	shift 2
+done
+exec env -i "${environment[@]}" "$(command -v unshare)" --root "$root" --wd "$workdir" \
+	--setuid "${user%:*}" --setgid "${user#*:}" "$program" "${@:2}"
+END
+# The image has no account for this user, as for the first one of a Mac.
+on_mac() { # commands
+	unshare --mount env -C "$T/mac/repository" HOME="$T/mac" bash -ec "
+		id() { [ \$1 = -u ] && echo 501 || echo 20; }
+		docker() { bash -eu '$T/docker' \"\$@\"; }
+		$(block_of "$ROOT/deploy/README.md" 'docker run')
+		chown -R 501:20 ~
+		$1"
+}
+typed_on_mac() { # text
+	local commands
+	commands=$(block_of "$ROOT/deploy/README.md" "$1") && on_mac "${commands/192.0.2.1/${ADDR[east]}}"
+}
+mkdir -p "$T/mac/repository" && cd "$T/mac/repository" || exit
+cat >quorate.yaml <<END
+trust-domain: $TRUST_DOMAIN
+root: {sha256: "$(openssl x509 -in "$T/admin/root.pem" -outform DER | sha256sum | cut -d' ' -f1)"}
+operators: {admin: {role: admin}, bob: {role: admin}}
+nodes: {east: {istiod: yes}}
+END
+check "bob creates his key with the image's command" typed_on_mac 'creates your key'
+must "an administrator adds him" q operator add bob --pubkey keys/bob.pub
+must "and requires two signatures" q policy set --admin-signatures 2
+check "his directory learns the root and the node" typed_on_mac 'quorate.yaml --server'
+expect 0 "he sees the status" "$TRUST_DOMAIN is healthy" on_mac 'quorate status'
+expect 1 "a revocation needs his signature" 'approval required' q revoke shop/cart --out request.pem
+check "he signs it" on_mac 'quorate sign request.pem --yes'
+check "and submits it" on_mac 'quorate submit request.pem'
+expect 0 "the workload is blocked" shop/cart q blocked
 finish
