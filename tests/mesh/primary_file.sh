@@ -44,7 +44,8 @@ expect 0 "bob is told that the result matches his file" 'matches quorate.yaml, a
 cp "$T/said" "$T/signed"
 check "he gets no table of what it has compared" no_match 'covers these fields' "$T/signed"
 expect 6 "the next run waits for Istio" 'install Istio in remote with the profile remote' typed 'submits the approval'
-must "carol completes her directory" as carol reader_runs 'quorate operator setup carol -f quorate.yaml'
+expect 0 "carol completes her directory" 'knows corp.example' as carol reader_runs 'quorate operator setup carol -f quorate.yaml'
+check "it has both nodes before she has run any other command" grep -F "$NET.102:" "$T/carol/quorate/$TRUST_DOMAIN/servers"
 same "one approval has admitted everything" 1 "$(q audit -o json | holds '[.[] | select(.by | length > 1).index] | unique | length')"
 for c in primary remote; do check "the node in $c has no alarm before Istio is there" stays 6 alarm_over $c .; done
 

@@ -363,23 +363,44 @@ static enum code take_key(const struct domain_file *f, const struct cli_args *a,
 	return rc;
 }
 
-static enum code tell(const struct cli_args *a, const struct domain_file *f,
+/* The directory's first command may come in an outage of the one node that gave
+ * it the root, so it learns the others now.  That takes a registered key. */
+static bool learn_nodes(struct cli_args *a, struct err *why)
+{
+	const struct ca_view *v;
+	struct session *s;
+
+	return session_open(&s, a, SESSION_OPERATOR, why) == E_OK &&
+	       session_trust(s, &v, why) == E_OK;
+}
+
+static enum code tell(struct cli_args *a, const struct domain_file *f,
     const struct domain_operator *me, const char *dir, const char *path,
     struct err *e)
 {
+	struct err why = {0};
 	bool whole = directory_is_whole(dir);
+	bool complete = whole && learn_nodes(a, &why);
 
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:s, s:s, s:b}", "operator",
-		    me->name, "dir", dir, "key", path, "complete", whole);
+		    me->name, "dir", dir, "key", path, "complete", complete);
 	if (me->spki.len == 0)
 		(void)fprintf(a->out,
 		    "Your private key is in %s. Commit your public key, %s.\n",
 		    dir, path);
-	if (whole)
+	if (complete)
 		(void)fprintf(a->out, "The operator directory %s knows %s.\n",
 		    dir, f->trust_domain);
-	else if (me->spki.len > 0)
+	else if (whole) {
+		(void)fprintf(a->out,
+		    "The operator directory %s does not know all nodes yet. "
+		    "Run this command again once the administrators have added "
+		    "you, and %s has a quorum.\nThe reason was: ",
+		    dir, f->trust_domain);
+		output_text(a->out, why.text);
+		(void)fputc('\n', a->out);
+	} else if (me->spki.len > 0)
 		(void)fprintf(a->out,
 		    "Your private key is in %s. %s has no root.sha256 yet.\n",
 		    dir, f->path);

@@ -119,10 +119,10 @@ root: {sha256: "$(openssl x509 -in "$T/admin/root.pem" -outform DER | sha256sum 
 operators: {admin: {role: admin}, bob: {role: admin}}
 nodes: {east: {istiod: yes}}
 END
-check "bob creates his key with the image's command" typed_on_mac 'creates your key'
+expect 0 "bob creates his key, and is told to repeat the command" 'does not know all nodes yet' typed_on_mac 'quorate.yaml --server'
 must "an administrator adds him" q operator add bob --pubkey keys/bob.pub
 must "and requires two signatures" q policy set --admin-signatures 2
-check "his directory learns the root and the node" typed_on_mac 'quorate.yaml --server'
+expect 0 "his directory learns the root and the node" "knows $TRUST_DOMAIN" typed_on_mac 'quorate.yaml --server'
 expect 0 "he sees the status" "$TRUST_DOMAIN is healthy" on_mac 'quorate status'
 expect 1 "a revocation needs his signature" 'approval required' q revoke shop/cart --out request.pem
 check "he signs it" on_mac 'quorate sign request.pem --yes'
