@@ -254,6 +254,30 @@ static void add_journal_steps(
 	}
 }
 
+/* What becomes of the removed nodes' data. */
+static void add_data_steps(
+    const struct lost *l, json_t *steps, struct buf *text)
+{
+	if (l->issuers_revoked > 0) {
+		buf_add_str(text,
+		    "If the removed nodes were stolen, never use their data "
+		    "or seal keys again, and start a rotation of the root "
+		    "now. See docs/runbooks/compromised-node.md#last-checks.");
+		add_step(steps, text);
+		return;
+	}
+	if (!l->recovery.restores) {
+		buf_printf(text,
+		    "When a removed node returns with its data, one command "
+		    "submits its journal and replaces it, in place of the "
+		    "steps for that below: quorate recover --rejoin %s --yes",
+		    l->volume.in_cluster ? "--kube-context CONTEXT"
+					 : "--data DIR");
+		add_step(steps, text);
+	}
+	add_journal_steps(l, steps, text);
+}
+
 /* Is v->nodes[at] the first removed node of a cluster that has none left? */
 static bool needs_node(
     const struct ca_view *v, size_t at, const struct ca_node *stays)
@@ -316,16 +340,7 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 	    words);
 	add_step(steps, &text);
 	add_shared_steps(l, steps, &text);
-	if (!l->recovery.restores) {
-		buf_printf(&text,
-		    "When a removed node returns with its data, one command "
-		    "submits its journal and replaces it, in place of the "
-		    "steps for that below: quorate recover --rejoin %s --yes",
-		    l->volume.in_cluster ? "--kube-context CONTEXT"
-					 : "--data DIR");
-		add_step(steps, &text);
-	}
-	add_journal_steps(l, steps, &text);
+	add_data_steps(l, steps, &text);
 	add_join_steps(l, stays, steps, &text);
 	buf_add_str(&text,
 	    "Give the other operators your file servers, and save "

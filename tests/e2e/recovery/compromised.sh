@@ -48,7 +48,9 @@ must "the trusted node stops" node_stop primary
 expect 1 "the recovery writes a request" 'approval required' runbook 'issuers --yes$'
 transcript sign-recover-compromised 0 sign order-*.pem --identity bob
 QUORATE_IDENTITY=$T/bob must "the second administrator signs" runbook 'quorate sign'
-must "the recovery is applied" runbook --approval
+expect 0 "the recovery is applied, and leads to a root rotation" 'start a rotation of the root' runbook --approval
+cp said steps
+check "it does not advise using the stolen node's data" no_match 'rejoin --data|journal submit' steps
 node_start primary
 must "the trusted node has a quorum" wait_for 30 is_merged primary
 must "the compromised one still signs" wait_for 20 certifies remote forged primary
