@@ -15,6 +15,27 @@ static void add_value(
 		    json_sprintf("Root: %s from %s to %s", what, was, is));
 }
 
+static struct span url_said(struct span url)
+{
+	return url.len > 0 ? url : span_str("its distribution point");
+}
+
+static void add_crl_urls(
+    json_t *lines, const struct ca_upstream *was, const struct ca_upstream *is)
+{
+	struct pki_summary ca;
+
+	for (size_t i = 0; i + 1 < is->certs_n; i++) {
+		if (span_eq(was->urls[i], is->urls[i]))
+			continue;
+		pki_cert_summary(is->certs[i + 1], &ca);
+		(void)json_array_append_new(lines,
+		    json_sprintf("Root: URL of the CRL of %s from %.*s to %.*s",
+			ca.name, SPAN_ARG(url_said(was->urls[i])),
+			SPAN_ARG(url_said(is->urls[i]))));
+	}
+}
+
 static void add_chain(
     json_t *lines, const struct ca_upstream *was, const struct ca_upstream *is)
 {
@@ -33,6 +54,7 @@ static void add_chain(
 	add_value(lines, "corporate root", had.name, has.name);
 	add_value(lines, "expiry of the chain",
 	    time_said(from, was->not_after_s), time_said(to, is->not_after_s));
+	add_crl_urls(lines, was, is);
 }
 
 static void add_addresses(struct buf *out, const struct ca_node *n)

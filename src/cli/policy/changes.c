@@ -230,11 +230,14 @@ enum code changes_add(json_t *lines, const struct ca_view *was,
 
 /* ---- Printing ---- */
 
-/* The sentences are also JSON of `apply`, where the released word stays. */
+/* The sentences are also JSON of `apply`, where the released words stay.  Which
+ * node last reported a cluster's keys is no setting, and changes by itself. */
 static void print_line(FILE *f, const char *line)
 {
 	const char *colon = strchr(line, ':');
 
+	if (colon != NULL && strncmp(colon, ": keys node ", 12) == 0)
+		return;
 	if (colon != NULL && strncmp(colon, ": doors ", 8) == 0) {
 		fprintf(f, "%.*s: protocols ", (int)(colon - line), line);
 		line = colon + 8;

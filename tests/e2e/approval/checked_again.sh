@@ -105,6 +105,9 @@ expect 0 "another audience may refuse the tokens in use" 'came from tokens that 
 	eval 'request cart "$(token east shop cart)" && asks other.pem cluster set east --audience other'
 must "a change of the anchor waits" asks anchor.pem root renew --anchor own "${phrase[@]}"
 expect 0 "its signer sees the former one" '^Root: trust anchor from corporate .* to own' as_bob sign anchor.pem
+must "a change of a CRL's URL waits" asks url.pem root renew --crl-url http://192.0.2.9/new.crl "${phrase[@]}"
+expect 0 "its signer sees whose CRL that is" '^Root: URL of the CRL of Example .* from its distribution point to http://192.0.2.9/new.crl' \
+	as_bob sign url.pem
 
 must "a trust domain that is only polled waits" \
 	asks polled.pem federate add far.test --url https://127.0.0.1:1/far --profile https_web
