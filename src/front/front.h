@@ -167,6 +167,7 @@ struct front_end { /* what ends by the clock */
 	uint64_t at_s;                     /* Unix time */
 	bool soon;                         /* there is an alarm */
 	bool other_chain; /* of a corporate chain that is not the active one */
+	bool outside;     /* a corporate CRL that no proxy needs */
 };
 
 #define FRONT_ENDS_MAX 128

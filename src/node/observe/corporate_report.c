@@ -21,13 +21,14 @@ static uint64_t least(uint64_t a, uint64_t b)
 
 /* ---- Expiry ---- */
 
-static void add_row(struct front_ends *t, enum end_kind kind, const char *name,
-    uint64_t at_s, uint64_t alarm_s)
+static struct front_end *add_row(struct front_ends *t, enum end_kind kind,
+    const char *name, uint64_t at_s, uint64_t alarm_s)
 {
 	struct front_end *row = ends_add(t, kind, name, at_s);
 
 	if (row != NULL)
 		row->soon = t->now_s >= alarm_s;
+	return row;
 }
 
 static void add_cert(
@@ -57,6 +58,15 @@ static bool matters(const struct ca_view *v, const struct ca_crl_link *l)
 	       ca_view_bundle(v, v->trust_domain)->of == CA_BUNDLE_NEXT;
 }
 
+/* Of the next, the last and earlier chains too. */
+static bool any_anchors(const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->links_n; i++)
+		if (v->links[i].anchors)
+			return true;
+	return false;
+}
+
 /* An earlier chain's CRL only has to outlast the workloads that need it. */
 static void add_crl(
     struct front_ends *t, const struct ca_view *v, const struct ca_crl_link *l)
@@ -65,13 +75,16 @@ static void add_crl(
 	    l->anchors ? &l->facts : ca_crl_newest(l);
 	uint64_t needed_s = ca_link_until_s(v, l, CA_FOR_MESH);
 	struct pki_summary ca;
+	struct front_end *row;
 
 	if (l->repeats || c->next_s == 0 || t->now_s >= needed_s ||
 	    (l->superseded != NULL && (!l->anchors || c->revoked)))
 		return;
 	pki_cert_summary(l->ca_cert, &ca);
-	add_row(t, END_CORPORATE_CRL, ca.name, c->next_s,
+	row = add_row(t, END_CORPORATE_CRL, ca.name, c->next_s,
 	    c->next_s < needed_s ? crl_overdue_s(c, l->row) : UINT64_MAX);
+	if (row != NULL)
+		row->outside = !any_anchors(v);
 }
 
 void corporate_ends(struct front_ends *t, const struct ca_view *v)

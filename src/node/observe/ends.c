@@ -71,6 +71,12 @@ static const struct {
     [END_FEDERATED_EARLIER] = {"federated root", 0, ""},
 };
 
+#define OUTSIDE_THEN                                                           \
+	"the mesh is not affected, because its anchor is own, but other "      \
+	"clients that trust the corporate root may reject certificates; "      \
+	"have a new one published, or run quorate crl upload "                 \
+	"(docs/runbooks/corporate-ca.md)"
+
 static void add(struct front_ends *t, enum end_kind kind, struct span name,
     uint64_t node, uint64_t at_s)
 {
@@ -298,7 +304,8 @@ void ends_alarm(const struct front_ends *t, size_t i, char *out, size_t size)
 		    (unsigned long long)row->node);
 	snprintf(out, size, "the %s%s%s%s %s %s: %s", row->what,
 	    row->name[0] != '\0' ? " of " : "", row->name, node,
-	    verb(row, t->now_s), when, kinds[row->kind].then);
+	    verb(row, t->now_s), when,
+	    row->outside ? OUTSIDE_THEN : kinds[row->kind].then);
 }
 
 enum alarm_kind ends_alarm_kind(enum end_kind kind)

@@ -2,6 +2,7 @@
 #include "../test.h"
 #include "node/core/node.h"
 #include "node/observe/corporate_report.h"
+#include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
 
 #define HOUR_S 3600ULL
@@ -67,6 +68,28 @@ TEST(the_alarm_learns_a_schedule_but_not_from_one_late_crl)
 		assert_true(is_alarm_at(rows[i].alarm_s));
 	}
 	view.links[0].row = NULL;
+}
+
+static bool spares_the_mesh(void)
+{
+	static struct front_ends t;
+	char text[400];
+
+	t = (struct front_ends){.now_s = T0_S};
+	corporate_ends(&t, &view);
+	ends_alarm(&t, t.n - 1, text, sizeof(text));
+	assert_non_null(strstr(text, "corporate-ca.md)"));
+	return strstr(text, "the mesh is not affected") != NULL;
+}
+
+TEST(the_alarm_says_whether_the_mesh_needs_the_crl)
+{
+	view.links[0].facts =
+	    (struct ca_crl_facts){.this_s = T0_S, .next_s = T0_S + DAY_S};
+	assert_true(spares_the_mesh());
+	view.links[0].anchors = true;
+	assert_false(spares_the_mesh());
+	view.links[0].anchors = false;
 }
 
 TEST(a_crl_that_envoy_cannot_use_is_an_alarm_under_the_corporate_anchor)
