@@ -365,23 +365,31 @@ static enum code take_key(const struct domain_file *f, const struct cli_args *a,
 
 /* The directory's first command may come in an outage of the one node that gave
  * it the root, so it learns the others now.  That takes a registered key. */
-static bool learn_nodes(struct cli_args *a, struct err *why)
+static enum code learn_nodes(struct cli_args *a, struct err *e)
 {
 	const struct ca_view *v;
 	struct session *s;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	return session_open(&s, a, SESSION_OPERATOR, why) == E_OK &&
-	       session_trust(s, &v, why) == E_OK;
+	return rc == E_OK ? session_trust(s, &v, e) : rc;
+}
+
+/* The key is not registered yet, or there is no quorum. */
+static bool is_too_early(enum code rc)
+{
+	return rc == E_UNAUTH || rc == E_UNAVAILABLE || rc == E_TIMEOUT;
 }
 
 static enum code tell(struct cli_args *a, const struct domain_file *f,
     const struct domain_operator *me, const char *dir, const char *path,
     struct err *e)
 {
-	struct err why = {0};
 	bool whole = directory_is_whole(dir);
-	bool complete = whole && learn_nodes(a, &why);
+	enum code rc = whole ? learn_nodes(a, e) : E_OK;
+	bool complete = whole && rc == E_OK;
 
+	if (rc != E_OK && !is_too_early(rc))
+		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:s, s:s, s:b}", "operator",
 		    me->name, "dir", dir, "key", path, "complete", complete);
@@ -398,7 +406,7 @@ static enum code tell(struct cli_args *a, const struct domain_file *f,
 		    "Run this command again once the administrators have added "
 		    "you, and %s has a quorum.\nThe reason was: ",
 		    dir, f->trust_domain);
-		output_text(a->out, why.text);
+		output_text(a->out, e->text);
 		(void)fputc('\n', a->out);
 	} else if (me->spki.len > 0)
 		(void)fprintf(a->out,
