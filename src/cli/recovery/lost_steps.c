@@ -261,8 +261,9 @@ static void add_data_steps(
 	if (l->issuers_revoked > 0) {
 		buf_add_str(text,
 		    "If the removed nodes were stolen, never use their data "
-		    "or seal keys again, and start a rotation of the root "
-		    "now. See docs/runbooks/compromised-node.md#last-checks.");
+		    "or seal keys again. The remaining steps, which end with a "
+		    "rotation of the root, are in "
+		    "docs/runbooks/compromised-node.md.");
 		add_step(steps, text);
 		return;
 	}

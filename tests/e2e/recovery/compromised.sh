@@ -48,7 +48,7 @@ must "the trusted node stops" node_stop primary
 expect 1 "the recovery writes a request" 'approval required' runbook 'issuers --yes$'
 transcript sign-recover-compromised 0 sign order-*.pem --identity bob
 QUORATE_IDENTITY=$T/bob must "the second administrator signs" runbook 'quorate sign'
-expect 0 "the recovery is applied, and leads to a root rotation" 'start a rotation of the root' runbook --approval
+expect 0 "the recovery is applied, and leads to a root rotation" 'end with a rotation of the root' runbook --approval
 cp said steps
 check "it does not advise using the stolen node's data" no_match 'rejoin --data|journal submit' steps
 node_start primary
