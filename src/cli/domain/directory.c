@@ -374,10 +374,12 @@ static enum code learn_nodes(struct cli_args *a, struct err *e)
 	return rc == E_OK ? session_trust(s, &v, e) : rc;
 }
 
-/* The key is not registered yet, or there is no quorum. */
-static bool is_too_early(enum code rc)
+/* No node has answered with the log: the key is not registered yet, or there is
+ * no quorum. */
+static bool is_too_early(const struct session *s, enum code rc)
 {
-	return rc == E_UNAUTH || rc == E_UNAVAILABLE || rc == E_TIMEOUT;
+	return s != NULL && !s->asked &&
+	       (rc == E_DENIED || rc == E_UNAVAILABLE || rc == E_TIMEOUT);
 }
 
 static enum code tell(struct cli_args *a, const struct domain_file *f,
@@ -388,7 +390,7 @@ static enum code tell(struct cli_args *a, const struct domain_file *f,
 	enum code rc = whole ? learn_nodes(a, e) : E_OK;
 	bool complete = whole && rc == E_OK;
 
-	if (rc != E_OK && !is_too_early(rc))
+	if (rc != E_OK && !is_too_early(a->session, rc))
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:s, s:s, s:b}", "operator",
