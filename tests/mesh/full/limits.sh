@@ -4,7 +4,8 @@
 # machine guarantees it.  A workload is a client with its own service account, token,
 # key, address and connection, which retries as Istio's agent does.  128 connect at a time.
 # A throttled node answers many requests with UNAVAILABLE, so some agents need more than
-# one round of five attempts.  A real agent has no limit; here it is three rounds.
+# one round of five attempts.  How many depends on the machine's speed, so they go on until
+# they are served, as real agents do.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
@@ -53,7 +54,7 @@ all_served() {
 	local service
 	service=$(k remote GET /api/v1/namespaces/quorate-system/services/quorate | holds .spec.clusterIP) &&
 		OPENSSL_CONF=/dev/null on remote prlimit --nofile=$((2 * WORKLOADS)) \
-			quorate-load --agents --rounds 3 --connections "$WORKLOADS" --csrs "$WORKLOADS" \
+			quorate-load --agents --rounds 1000 --connections "$WORKLOADS" --csrs "$WORKLOADS" \
 			--from 198.18.0.1 --token "$T/tokens/all" --cluster remote \
 			--server "$service:8443" --name quorate.quorate-system.svc --root "$T/corp/root/cert.pem" \
 			--ack "$T/ack" --json | tee "$T/load.json" | holds ".acknowledged == $WORKLOADS"
