@@ -73,7 +73,7 @@ static const struct {
 
 #define OUTSIDE_THEN                                                           \
 	"the mesh is not affected, because its anchor is own, but other "      \
-	"clients that trust the corporate root may reject certificates; "      \
+	"clients may reject certificates; "                                    \
 	"have a new one published, or run quorate crl upload "                 \
 	"(docs/runbooks/corporate-ca.md)"
 

@@ -9,7 +9,6 @@
 
 #define EARLY_S (60 * 86400ULL)
 #define PAGE "(docs/how-to/long-lived-certificates.md)"
-#define KEY_PAGE "(docs/how-to/long-lived-certificates.md)"
 
 static bool has_recovery_copy(
     const struct ca_view *v, const struct ca_issuer *is)
@@ -43,12 +42,12 @@ bool shared_alarm_holders(const struct ca_view *v, const struct ca_issuer *is,
 		(void)snprintf(out, size,
 		    "no member reaches the HSM of shared issuer %s, so its CRL "
 		    "is not renewed: add a node that does, or replace the "
-		    "issuer " KEY_PAGE,
+		    "issuer " PAGE,
 		    key_id);
 	else if (h.members == 0)
 		(void)snprintf(out, size,
 		    "no member has the key of shared issuer %s, so its CRL is "
-		    "not renewed: run quorate issuer share%s " KEY_PAGE,
+		    "not renewed: run quorate issuer share%s " PAGE,
 		    key_id,
 		    has_any_copy(v, is)
 			? ", which opens its recovery copy"
@@ -57,20 +56,20 @@ bool shared_alarm_holders(const struct ca_view *v, const struct ca_issuer *is,
 		(void)snprintf(out, size,
 		    "node %llu was absent when shared issuer %s was made: "
 		    "start "
-		    "it, and run quorate issuer share " KEY_PAGE,
+		    "it, and run quorate issuer share " PAGE,
 		    (unsigned long long)ca_custody_missed(v, c), key_id);
 	else if (h.voters < h.needed)
 		(void)snprintf(out, size,
 		    "the key of shared issuer %s is on %zu voters and must be "
 		    "on %zu to survive the loss of a minority, so it issues "
-		    "nothing: start or add an issuing node " KEY_PAGE,
+		    "nothing: start or add an issuing node " PAGE,
 		    key_id, h.voters, h.needed);
 	else if (v->level >= CA_LEVEL_1_2 &&
 		 !(has_recovery_copy(v, is) && ca_custody_is_current(v, c)))
 		(void)snprintf(out, size,
 		    "shared issuer %s has no recovery copy, so a restore would "
 		    "lose its key: run quorate issuer share, and save a new "
-		    "backup " KEY_PAGE,
+		    "backup " PAGE,
 		    key_id);
 	else
 		return false;
