@@ -88,6 +88,7 @@ must "it syncs the other" helm upgrade quorate "$T/reader/rendered/chart" --kube
 must "the backup job is deleted there" kubectl --context remote --namespace quorate-system delete cronjob quorate-backup
 expect 6 "which is noticed under GitOps too" 'let your GitOps controller sync .* to cluster remote' \
 	with_file 's/^install:/&\n  by: gitops/' apply
+# shellcheck disable=SC2016 # a variable of jq
 job_has() { ours get secret quorate-backup -o json | holds -j --arg f "$1" '.data[$f] | @base64d'; } # entry
 job_key=$(job_has operator.key)
 for step in distributed activated; do
