@@ -105,8 +105,8 @@ expect 0 "another audience may refuse the tokens in use" 'came from tokens that 
 	eval 'request cart "$(token east shop cart)" && asks other.pem cluster set east --audience other'
 must "a change of the anchor waits" asks anchor.pem root renew --anchor own "${phrase[@]}"
 expect 0 "its signer sees the former one" '^Root: trust anchor from corporate .* to own' as_bob sign anchor.pem
-must "a change of a CRL's URL waits" asks url.pem root renew --crl-url http://192.0.2.9/new.crl "${phrase[@]}"
-expect 0 "its signer sees whose CRL that is" '^Root: URL of the CRL of Example .* from its distribution point to http://192.0.2.9/new.crl' \
+must "a change of a CRL's URL waits" asks url.pem root renew --crl-url "http://$NET.99:9/new.crl" "${phrase[@]}"
+expect 0 "its signer sees whose CRL that is" "^Root: URL of the CRL of Example .* from its distribution point to http://$NET.99:9/new.crl" \
 	as_bob sign url.pem
 
 must "a trust domain that is only polled waits" \
