@@ -164,14 +164,14 @@ static void name_commands(const struct config *c, struct err *e)
 
 	if (c->seal_key_file[0] != '\0' || c->role == ROLE_WITNESS)
 		(void)snprintf(restore, sizeof(restore),
-		    ". If this cluster's node has lost its volume, run quorate "
-		    "member restore %s --kube-context CONTEXT instead",
+		    "if this node has lost its volume, run quorate member "
+		    "restore %s --kube-context CONTEXT. If it is new, ",
 		    c->cluster);
 	(void)err_set(e, E_NOTFOUND,
-	    "waiting for an operator: run quorate issuer approve %s "
+	    "waiting for an operator: %srun quorate issuer approve %s "
 	    "--kube-context CONTEXT or, if this is the first "
-	    "cluster, quorate init --kube-context CONTEXT%s",
-	    c->cluster, restore);
+	    "cluster, quorate init --kube-context CONTEXT",
+	    restore, c->cluster);
 }
 
 static enum code try(struct waiting *w, struct err *e)

@@ -231,6 +231,9 @@ expect 0 "the notes name the overrides" \
 	'^  quorate init --kube-context CONTEXT --kube-namespace pki --kube-release signer$' \
 	helm install named "$CHART" --namespace default --set "$needed,fullnameOverride=signer,namespaceOverride=pki"
 expect 0 "also for Istio" 'caAddress=signer.pki.svc:8443$' helm get notes named --namespace default
+expect 0 "the notes of an upgrade lead to the node that exists" '^  kubectl --context CONTEXT --namespace pki logs signer-0$' \
+	helm upgrade named "$CHART" --namespace default --reuse-values
+check "and do not ask for a new trust domain" prints_no 'quorate init' helm get notes named --namespace default
 objects() { # release its-namespace [namespace-of-objects]
 	helm get manifest "$1" --namespace "$2" | kubectl get --namespace "${3:-$2}" -f - -o json
 }

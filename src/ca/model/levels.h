@@ -1,5 +1,5 @@
 /* levels.h -- The feature levels that this build supports
- * (docs/how-to/upgrade.md).
+ * (docs/reference/feature-levels.md).
  *
  * A level fixes which entries exist and what applying them does.  Code decides
  * by the level in force, ca_view.level, and never by the build that it is in.

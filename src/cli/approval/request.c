@@ -57,6 +57,17 @@ size_t request_signatures(const struct request *r)
 	return signers_count(r->v, request_envelope(r));
 }
 
+/* Anyone who has a role may write a request, and then signs it first.  They are
+ * told at that time if their signature does not count. */
+static bool only_asks(
+    const struct request *r, const struct ca_envelope *env, size_t i)
+{
+	const struct ca_operator *o =
+	    ca_view_operator(r->v, env->signatures[i].spki);
+
+	return i == 0 && o != NULL && !o->removed;
+}
+
 /* Of every part before any is sent, so that none is applied alone. */
 static enum code check_signed(const struct request *r,
     const struct ca_envelope *env, FILE *warnings, struct err *e)
@@ -68,7 +79,7 @@ static enum code check_signed(const struct request *r,
 		if (request_check_signer(r, one->spki, &why) != E_OK) {
 			(void)err_wrap(&why, E_DENIED,
 			    "warning: signature %zu does not count", i + 1);
-			if (env == request_envelope(r))
+			if (env == request_envelope(r) && !only_asks(r, env, i))
 				output_error(warnings, why.text);
 		} else if (!pki_verify(
 			       one->spki, env->signed_bytes, one->sig)) {

@@ -157,8 +157,9 @@ static enum code ask_approval(const struct ca_view *v,
 		buf_clear(&names);
 	(void)err_set(e, E_DENIED,
 	    "approval required: the approval request %.*s has %zu of %u "
-	    "signatures%s. Next, within 23h, %zu of the other %s%.*s must run: "
-	    "quorate sign %.*s; then: quorate submit %.*s",
+	    "signatures%s. Next, within 23h, %zu of the other %s%.*s must "
+	    "review and sign it, starting with: quorate sign %.*s; then: "
+	    "quorate submit %.*s",
 	    SPAN_ARG(file), has, wanted,
 	    has == 0 ? ", because your role may not sign it" : "", wanted - has,
 	    signers_role(env), SPAN_ARG(names), SPAN_ARG(operand),

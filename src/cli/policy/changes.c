@@ -230,17 +230,37 @@ enum code changes_add(json_t *lines, const struct ca_view *was,
 
 /* ---- Printing ---- */
 
-/* The sentences are also JSON of `apply`, where the released words stay.  Which
- * node last reported a cluster's keys is no setting, and changes by itself. */
+/* The sentences are also JSON of `apply`, where the released words stay. */
+static const struct field_words {
+	const char *released;
+	const char *shown; /* NULL: it is no setting, and changes by itself */
+} field_words[] = {
+    {": doors ", ": protocols "},
+    {": keys by node ", ": token signing keys reported by its node "},
+    {": keys node ", NULL},
+};
+
+static const struct field_words *words_for(const char *field)
+{
+	size_t n = sizeof(field_words) / sizeof(field_words[0]);
+
+	for (size_t i = 0; field != NULL && i < n; i++)
+		if (strncmp(field, field_words[i].released,
+			strlen(field_words[i].released)) == 0)
+			return &field_words[i];
+	return NULL;
+}
+
 static void print_line(FILE *f, const char *line)
 {
 	const char *colon = strchr(line, ':');
+	const struct field_words *w = words_for(colon);
 
-	if (colon != NULL && strncmp(colon, ": keys node ", 12) == 0)
+	if (w != NULL && w->shown == NULL)
 		return;
-	if (colon != NULL && strncmp(colon, ": doors ", 8) == 0) {
-		fprintf(f, "%.*s: protocols ", (int)(colon - line), line);
-		line = colon + 8;
+	if (w != NULL) {
+		fprintf(f, "%.*s%s", (int)(colon - line), line, w->shown);
+		line = colon + strlen(w->released);
 	}
 	output_text(f, line);
 	fputs(".\n", f);

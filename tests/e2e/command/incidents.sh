@@ -53,6 +53,8 @@ check "and none of the released ones" prints_no 'WHAT ENDS|ROOM|strangers' on_te
 expect 0 "which a script still gets" '^CLIENTS +CONNECTIONS +ROOM +HELD' q status
 transcript revoke-typo 4 revoke shop/saef
 transcript lift-needs-approval 1 revoke shop/saef --lift --identity carol
+expect 0 "its signer is told who asks" '^carol asks to lift' q sign order-*.pem --identity bob
+check "and is not warned of her signature" prints_no 'does not count' q sign order-*.pem --identity bob
 rm -f order-*.pem
 transcript policy-needs-approval 1 policy set --admin-signatures 1 --offline-window 96h
 mv order-*.pem lower.pem

@@ -15,7 +15,7 @@ two_istios_new
 mkdir "$T/calls" || exit
 
 lost_volume() { manual runbooks/lost-volume "$@"; } # text
-waits_for_restore() { ours remote logs quorate-0 | grep 'quorate member restore remote'; }
+waits_for_restore() { ours remote logs quorate-0 | grep 'operator: if this node has lost its volume, run quorate member restore remote'; }
 issuer_in() { openssl x509 -in "$T/$1/chain.pem" -noout -ext authorityKeyIdentifier; } # account
 served() { key_calls "$1" "$(pod_address remote desk)"; }                              # account
 

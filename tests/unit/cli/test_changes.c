@@ -14,8 +14,8 @@ TEST(the_node_that_reported_the_keys_is_no_change_to_show)
 	assert_non_null(f);
 	changes_print(f, lines);
 	assert_int_equal(fclose(f), 0);
-	assert_string_equal(
-	    text, "Cluster west: keys by node from yes to no.\n");
+	assert_string_equal(text, "Cluster west: token signing keys reported "
+				  "by its node from yes to no.\n");
 	free(text);
 	json_decref(lines);
 }

@@ -505,6 +505,18 @@ static size_t count_lines(char *text, size_t width)
 	return n;
 }
 
+TEST(a_check_that_was_not_completed_is_not_called_no_problem)
+{
+	char *text;
+
+	add_pod("{'istio_version':''}");
+	finds("version-unknown");
+	text = printed(false);
+	assert_non_null(strstr(text, "\n1 check could not be completed. "));
+	assert_null(strstr(text, "No problems"));
+	free(text);
+}
+
 TEST(five_hundred_broken_namespaces_fit_on_a_screen)
 {
 	char ns[64];

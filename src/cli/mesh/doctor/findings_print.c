@@ -210,10 +210,25 @@ static const struct column domains[] = {
     {NULL, NULL, 0},
 };
 
-void findings_print(FILE *f, const struct findings *r, bool all)
+static void print_summary(FILE *f, const struct findings *r)
 {
 	size_t problems = findings_count(r, SEVERITY_PROBLEM);
 	size_t unknown = findings_count(r, SEVERITY_UNKNOWN);
+
+	fputc('\n', f);
+	if (problems > 0)
+		fprintf(f, "%zu problem%s found%s", problems,
+		    problems == 1 ? "" : "s", unknown > 0 ? ", and " : ".\n");
+	if (unknown > 0)
+		fprintf(f, "%zu check%s could not be completed.%s\n", unknown,
+		    unknown == 1 ? "" : "s",
+		    problems == 0 ? " The other checks passed." : "");
+	if (problems + unknown == 0)
+		fputs("No problems found.\n", f);
+}
+
+void findings_print(FILE *f, const struct findings *r, bool all)
+{
 	const json_t *finding;
 	size_t i;
 
@@ -227,13 +242,5 @@ void findings_print(FILE *f, const struct findings *r, bool all)
 	{
 		print_finding(f, finding, all);
 	}
-	if (problems == 0)
-		fputs("\nNo problems found", f);
-	else
-		fprintf(f, "\n%zu problem%s found", problems,
-		    problems == 1 ? "" : "s");
-	if (unknown > 0)
-		fprintf(f, ", but %zu check%s could not be completed", unknown,
-		    unknown == 1 ? "" : "s");
-	fputs(".\n", f);
+	print_summary(f, r);
 }
