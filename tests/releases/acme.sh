@@ -42,7 +42,7 @@ acme_post() { # node account path payload
 		-d "$(acme_jws "$header" "$4" -sign "$2/key.pem")"
 }
 
-acme_register() { # node account binding-file
+acme_register() { # node account binding-file [JSON with more fields]
 	local kid key binding
 	kid=$(sed -n 's/^EAB_KID=//p' "$3")
 	key=$(sed -n 's/^EAB_HMAC_KEY=\([^=]*\).*/\1=/p' "$3" |
@@ -51,7 +51,8 @@ acme_register() { # node account binding-file
 	binding=$(acme_jws \
 		"{\"alg\":\"HS256\",\"kid\":\"$kid\",\"url\":\"https://$(at "$1")/acme/new-account\"}" \
 		"$(acme_jwk "$2")" -mac HMAC -macopt "hexkey:$key")
-	acme_post "$1" "$2" /acme/new-account "{\"externalAccountBinding\":$binding}" &&
+	acme_post "$1" "$2" /acme/new-account \
+		"$(jq -c --argjson binding "$binding" '.externalAccountBinding = $binding' <<<"${4:-"{}"}")" &&
 		header_of location <"$2/headers" >"$2/url"
 }
 

@@ -365,12 +365,27 @@ enum code acme_identify(
 
 /* ---- Accounts ---- */
 
+/* §7.3.  Contacts are personal data and the log is permanent, so an answer only
+ * repeats those of its request (ADR 51).  NULL: it has no list of strings. */
+static json_t *contacts_of(const json_t *payload)
+{
+	json_t *list = json_object_get(payload, "contact");
+
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (!json_is_string(json_array_get(list, i)))
+			return NULL;
+	return json_is_array(list) ? list : NULL;
+}
+
 static enum code write_account(struct exchange *x, struct err *e)
 {
 	const struct acme_call *c = acme_call(x);
 	json_t *o = json_pack("{s:s}", "status",
 	    c->account.deactivated ? "deactivated" : "valid");
+	json_t *contacts = contacts_of(c->jws.payload);
 
+	if (contacts != NULL)
+		json_set(o, "contact", json_incref(contacts));
 	json_set(
 	    o, "orders", acme_url(x, "orders/", c->ids[0], CA_ACME_ID_LEN));
 	if (x->status == 201) /* §7.3.4 */
