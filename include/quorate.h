@@ -14,8 +14,9 @@
  *	quorate_close(q);
  *
  * A handle belongs to one thread at a time; several handles are independent.
- * Link with -lquorate -lcurl -ljansson -lprotobuf-c -lcrypto -lsodium, or as
- * pkg-config says; docs/examples/request.c is a whole program. */
+ * Link with -lquorate -lnghttp2 -levent_openssl -levent -ljansson -lprotobuf-c
+ * -lssl -lcrypto -lsodium, or as pkg-config says; docs/examples/request.c is a
+ * whole program. */
 #ifndef QUORATE_H
 #define QUORATE_H
 

@@ -69,6 +69,8 @@ flags=$(PKG_CONFIG_PATH=$prefix/lib/pkgconfig pkg-config --cflags --libs quorate
 # shellcheck disable=SC2086 # words
 must "the example compiles against it" cc -std=c11 -Wall -Werror \
 	"$ROOT/docs/examples/request.c" -o "$T/request" $flags
+libraries() { grep -oE -- '(^| )-l[a-z0-9_-]+' | xargs; }
+alike "quorate.h names the same libraries" "$(libraries <<<"$flags")" "$(libraries <"$prefix/include/quorate.h")"
 
 # With nothing of the checkout: a first certificate, by the commands that it prints.
 installed=(env -i -C "$T" HOME="$T" TMPDIR="$T" PATH="$prefix/bin:/usr/bin:/bin")
