@@ -20,6 +20,7 @@ check "an Envoy knows the client" wait_for 20 served cart
 must "that is revoked" q revoke "$(serial_of "$T/cart/leaf.pem")"
 check "then it is refused" wait_for 10 fails_with 'certificate revoked' served cart
 expect 35 "as what it is" "certificate revoked" served cart
+check "which is the alert that the drill expects" refused_as_in_drill cart 'Does not federate'
 check "the other is not" served box
 
 # ---- The node restarts ----

@@ -93,7 +93,8 @@ check "its workload is accepted" accepted twig branch URI:spiffe://branch.test/a
 
 check "a workload of ours resumes a session" resumes cart
 must "it is revoked" revoke cart
-check "and refused" wait_for 15 rejected cart revoked
+check "and refused" wait_for 15 rejected cart 'certificate revoked'
+check "with the alert that the drill expects" refused_as_in_drill cart '.Federates'
 check "also with that session" fails_with alert session cart -sess_in
 
 must "a root has a subject that Envoy cannot load" csr "$T/odd" $'/CN=odd\xef\xbf\xbe' '' -x509 -utf8

@@ -75,6 +75,13 @@ refused() { # name
 	fails_with 'certificate revoked' served "$1"
 }
 
+# Envoy refuses it with the alert that the manual's drill expects in that row of its table.
+refused_as_in_drill() { # name row
+	local alert
+	alert=$(grep "^| $2" "$ROOT/docs/how-to/check-a-mesh.md" | grep -oE 'certificate [a-z]+') &&
+		fails_with "alert $alert" served "$1"
+}
+
 revoke() { # name [option of revoke...]
 	q revoke "$(serial_of "$T/$1/leaf.pem")" "${@:2}"
 }
