@@ -571,12 +571,18 @@ varint() { # number: as protobuf writes it
 # A new certificate for that of the folder FROM, without a token: gRPC by hand,
 # since quorate asks with tokens.  Prints the answer's status and text.
 renew() { # folder from node [option of openssl req...]
-	local d=$1 from=$2 at=${ADDR[$3]} len
+	local d=$1 from=$2 node=$3
 	shift 3
 	mkdir -p "$d" && chain_split "$from" &&
 		cat "$from/leaf.pem" "$from/issuer.pem" >"$d/client.pem" || return
 	openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
 		-subj / "$@" -keyout "$d/key.pem" -out "$d/csr.pem" 2>/dev/null || return
+	grpc_request "$d" "$node" --cert "$d/client.pem" --key "$from/key.pem"
+}
+
+# Sends the folder's csr.pem as it is, with these credentials; the rest as renew.
+grpc_request() { # folder node option-of-curl...
+	local d=$1 at=${ADDR[$2]} len
 	{
 		printf '\n' # field 1, a string
 		varint "$(stat -c %s "$d/csr.pem")"
@@ -588,8 +594,7 @@ renew() { # folder from node [option of openssl req...]
 		cat "$d/message"
 	} >"$d/frame"
 	curl -sS --noproxy '*' --http2 --max-time 10 --cacert "$T/admin/root.pem" \
-		--cert "$d/client.pem" --key "$from/key.pem" \
-		-H 'content-type: application/grpc' -H 'te: trailers' \
+		"${@:3}" -H 'content-type: application/grpc' -H 'te: trailers' \
 		--data-binary "@$d/frame" -D "$d/headers" -o "$d/answer" \
 		"https://$at:8443/istio.v1.auth.IstioCertificateService/CreateCertificate" ||
 		return

@@ -6,6 +6,8 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/second_names.sh
+. "$ROOT/tests/second_names.sh"
 peers_need
 world_new
 PCRS=/apis/certificates.k8s.io/v1/namespaces/shop/podcertificaterequests
@@ -46,6 +48,33 @@ bundle() { # name
 }
 check "pods find the roots by their signer" wait_for 5 bundle quorate.io:workload:roots
 check "and istiods theirs" wait_for 5 bundle istio.io:istiod-ca:root-cert
+
+# ---- A malformed second name ----
+
+asks_malformed() { # malformation request
+	malformed_csr "$T/$2" "$1" "URI:$(identity shop cart)" &&
+		k east POST "$PCRS" "$(jq -c --arg name "$2" --arg csr "$(base64 -w0 "$T/$2/csr.der")" \
+			'.metadata.name = $name | .spec.stubPKCS10Request = $csr' "$T/asks")"
+}
+denied_for() { # malformation request reason
+	asks_malformed "$1" "$2" && wait_for 5 answered "$2" &&
+		status "$2" '.conditions[0] | .type + " " + .message' | grep "^Denied .*$3"
+}
+only_the_pods_name() { # malformation request
+	asks_malformed "$1" "$2" && wait_for 5 answered "$2" && status "$2" .certificateChain >"$T/$2/chain.pem" &&
+		has_only_name "$T/$2/chain.pem" "URI:$(identity shop cart)"
+}
+for m in "${MALFORMATIONS[@]}"; do
+	r=csr-${m//_/-}
+	case $m in
+	nul | overrun | second_extension | after_request)
+		check "$m: the API server refuses the CSR" fails_with 'must be a valid PKCS#10 CSR' asks_malformed "$m" "$r"
+		;;
+	dns_comma) check "$m: the node denies the request" denied_for "$m" "$r" 'holds a comma' ;;
+	unknown_tag) check "$m: the node denies the request" denied_for "$m" "$r" 'alternative names are malformed' ;;
+	*) check "$m: the certificate has only the pod's SPIFFE ID" only_the_pods_name "$m" "$r" ;;
+	esac
+done
 
 # ---- What cannot be, and what must wait ----
 

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <sodium.h>
 
 #include "ask.h"
@@ -599,6 +600,56 @@ TEST(a_join_request_that_does_not_hold_is_refused)
 			    body, rows[i].field, json_string(rows[i].value));
 		join_request(&j, body);
 		(void)post_join(&j, rows[i].status);
+	}
+	joiner_free(&j);
+}
+
+/* A signed CSR whose subjectAltName has this value, as OpenSSL writes it. */
+static json_t *csr_with_names(EVP_PKEY *key, const char *value)
+{
+	STACK_OF(X509_EXTENSION) *exts = sk_X509_EXTENSION_new_null();
+	X509_REQ *req = X509_REQ_new();
+	struct buf pem = {0};
+	uint8_t *der = NULL;
+	json_t *text;
+	int len;
+
+	sk_X509_EXTENSION_push(
+	    exts, X509V3_EXT_nconf(NULL, NULL, "subjectAltName", value));
+	HOLDS(X509_REQ_add_extensions(req, exts) == 1 &&
+	      X509_REQ_set_pubkey(req, key) == 1 &&
+	      X509_REQ_sign(req, key, EVP_sha256()) > 0);
+	len = i2d_X509_REQ(req, &der);
+	MUST(pki_pem_add(
+	    &pem, "CERTIFICATE REQUEST", span_of(der, (size_t)len), &err));
+	text = json_span(buf_span(&pem));
+	sk_X509_EXTENSION_pop_free(exts, X509_EXTENSION_free);
+	X509_REQ_free(req);
+	OPENSSL_free(der);
+	buf_free(&pem);
+	return text;
+}
+
+TEST(a_joiners_csr_with_a_malformed_second_name_is_refused)
+{
+	static const char *const rows[][2] = {
+	    {"DER:3005:8203:612c62", "holds a comma"},   /* DNS:a,b */
+	    {"DER:3005:8603:610062", "holds a NUL"},     /* URI:a\0b */
+	    {"DER:3006:820161:867f62", "are malformed"}, /* too long */
+	    {"DER:3006:820161:890162", "are malformed"}, /* no such tag */
+	};
+	struct joiner j;
+
+	joiner_make(&j, 12);
+	create_token(&j, clock_unix_ms() + 3600000);
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		json_t *body = join_body(&j);
+
+		json_object_set_new(
+		    body, "api_csr", csr_with_names(j.api, rows[i][0]));
+		join_request(&j, body);
+		assert_non_null(
+		    strstr(text(post_join(&j, 400), "why"), rows[i][1]));
 	}
 	joiner_free(&j);
 }
