@@ -252,7 +252,7 @@ struct front_status {
 	const struct alarm_advice *advice[64]; /* for each of those */
 	size_t alarms_n;
 	struct history history;
-	char crl_warning[400]; /* may be empty */
+	char crl_warning[400], ztunnel_warning[300]; /* may be empty */
 	struct front_poll polls[CA_ENDPOINTS_MAX]; /* unused ones have no name */
 };
 

@@ -403,6 +403,9 @@ static void review(struct import *i, const struct import_crl *crl)
 		    "version 2 CRL of that CA with a CRL number; --ca-key "
 		    "converts a version 1 CRL",
 		    why.text);
+	else if (ztunnel_crl_check_future(buf_span(&crl->der), &why) != E_OK)
+		import_warn(i, "%s. For ambient mode, import one with a number",
+		    why.text);
 }
 
 void import_review_crls(struct import *i)

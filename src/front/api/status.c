@@ -316,6 +316,8 @@ static json_t *warnings_json(
 		    "save FILE\n");
 	if (s->crl_warning[0] != '\0')
 		buf_printf(&lines, "%s\n", s->crl_warning);
+	if (s->ztunnel_warning[0] != '\0')
+		buf_printf(&lines, "%s\n", s->ztunnel_warning);
 	for (struct span rest = buf_span(&lines); span_line(&rest, &line);)
 		json_array_append_new(list, json_span(line));
 	buf_free(&lines);

@@ -110,42 +110,63 @@ bool istio_alarm_unattended(const struct node *n, const struct front_status *s,
 
 /* ---- ztunnel ---- */
 
-static bool corporate_crl_alarm(const struct ca_view *v, char *out, size_t size)
+static bool corporate_crl_fails(
+    const struct ca_view *v, ztunnel_check *check, struct err *why)
 {
 	struct span crls[CA_CRL_LINKS_MAX];
 	size_t n =
 	    pki_corporate_crls(v, clock_unix_ms() / 1000, CA_FOR_MESH, crls);
-	struct err why = {0};
 
-	for (size_t i = 0; i < n; i++) {
-		if (ztunnel_crl_check(crls[i], &why) == E_OK)
-			continue;
-		snprintf(out, size,
-		    "ztunnel ignores every revocation, because %.130s: ask the "
-		    "corporate CA for a CRL that it can read, and restart "
-		    "ztunnel (docs/how-to/corporate-root.md)",
-		    why.text);
-		return true;
-	}
+	for (size_t i = 0; i < n; i++)
+		if (check(crls[i], why) != E_OK)
+			return true;
+	return false;
+}
+
+static bool imported_crl_fails(
+    const struct ca_view *v, ztunnel_check *check, struct err *why)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+
+	for (size_t i = 0; b != NULL && i < b->crls_n; i++)
+		if (check(b->crls[i], why) != E_OK)
+			return true;
 	return false;
 }
 
 bool istio_alarm_crl(const struct node *n, char *out, size_t size)
 {
-	bool ambient = n->view != NULL && node_serves_ztunnels(n);
-	const struct ca_bundle *b =
-	    ambient ? ca_view_bundle(n->view, n->view->trust_domain) : NULL;
 	struct err why = {0};
 
-	for (size_t i = 0; b != NULL && i < b->crls_n; i++) {
-		if (ztunnel_crl_check(b->crls[i], &why) == E_OK)
-			continue;
+	if (n->view == NULL || !node_serves_ztunnels(n))
+		return false;
+	if (imported_crl_fails(n->view, ztunnel_crl_check, &why))
 		snprintf(out, size,
 		    "ztunnel ignores every revocation, because %.130s: replace "
 		    "that CRL with quorate root import, and restart ztunnel "
 		    "(docs/how-to/migrate-from-istiod.md)",
 		    why.text);
-		return true;
-	}
-	return ambient && corporate_crl_alarm(n->view, out, size);
+	else if (corporate_crl_fails(n->view, ztunnel_crl_check, &why))
+		snprintf(out, size,
+		    "ztunnel ignores every revocation, because %.130s: ask the "
+		    "corporate CA for a CRL that it can read, and restart "
+		    "ztunnel (docs/how-to/corporate-root.md)",
+		    why.text);
+	else
+		return false;
+	return true;
+}
+
+void istio_warning_crl(const struct node *n, char *out, size_t size)
+{
+	struct err why = {0};
+
+	out[0] = '\0';
+	if (n->view != NULL && node_serves_ztunnels(n) &&
+	    (corporate_crl_fails(n->view, ztunnel_crl_check_future, &why) ||
+		imported_crl_fails(n->view, ztunnel_crl_check_future, &why)))
+		snprintf(out, size,
+		    "%.200s: before you upgrade Istio, ask that CA for a CRL "
+		    "with a number",
+		    why.text);
 }

@@ -12,5 +12,7 @@ bool istio_alarm_unattended(const struct node *n, const struct front_status *s,
     size_t member, char *out, size_t size);
 /* Only on a node that serves ztunnels: */
 bool istio_alarm_crl(const struct node *n, char *out, size_t size);
+/* Likewise, but a warning about later ztunnels, or else "". */
+void istio_warning_crl(const struct node *n, char *out, size_t size);
 
 #endif

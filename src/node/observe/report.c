@@ -553,6 +553,8 @@ void report_fill(struct node *n, struct front_status *out)
 	endpoints_report(n, out->endpoints);
 	fill_alarms(n, out);
 	crl_fetch_warning(n, out->crl_warning, sizeof(out->crl_warning));
+	istio_warning_crl(
+	    n, out->ztunnel_warning, sizeof(out->ztunnel_warning));
 	bundle_poll_report(n, out);
 	out->history = n->history;
 }

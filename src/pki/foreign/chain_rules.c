@@ -4,6 +4,7 @@
 #include "pki/foreign/chain_parts.h"
 
 #include "base/text.h"
+#include "pki/foreign/ztunnel.h"
 
 #define SECURITY_BITS_MIN 112 /* RSA-2048; NIST SP 800-57 part 1, table 2 */
 #define TLS_USAGES (XKU_SSL_SERVER | XKU_SSL_CLIENT)
@@ -186,6 +187,19 @@ enum code chain_rules_check(struct chain_candidate *c, struct err *e)
 		   : rc;
 }
 
+/* Under either anchor, because nodes publish such a CRL under both. */
+static void warn_of_crls(const struct chain_candidate *c, struct buf *warnings)
+{
+	struct err why = {0};
+
+	for (size_t i = 1; i < c->n; i++)
+		if (c->crls[i].len > 0 &&
+		    ztunnel_crl_check_future(c->crls[i], &why) != E_OK)
+			buf_printf(warnings,
+			    "%s; for ambient mode, ask for one with a number\n",
+			    why.text);
+}
+
 void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings)
 {
 	struct verifiers_verdict v = c->verdict;
@@ -209,6 +223,7 @@ void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings)
 	for (enum verifier i = 0; i < VERIFIERS; i++)
 		if (v.limits[i].code != E_OK)
 			buf_printf(warnings, "%s\n", v.limits[i].text);
+	warn_of_crls(c, warnings);
 	if (!c->offer->anchored && check_verifiers(c, true, &v, &why) != E_OK)
 		buf_printf(warnings,
 		    "the mesh will work, but clients that trust only the "

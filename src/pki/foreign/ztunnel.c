@@ -135,12 +135,22 @@ static const char *flaw(X509_CRL *crl)
 	return entries_flaw(crl);
 }
 
-enum code ztunnel_crl_check(struct span der, struct err *e)
+static const char *future_flaw(X509_CRL *crl)
+{
+	if (X509_CRL_get_ext_by_NID(crl, NID_crl_number, -1) >= 0 ||
+	    flaw(crl) != NULL)
+		return NULL;
+	return "has no CRL number, so a ztunnel that is built with "
+	       "rustls-webpki 0.104 or later will ignore every revocation";
+}
+
+static enum code check(
+    struct span der, const char *(*find)(X509_CRL *), struct err *e)
 {
 	const uint8_t *p = der.p;
 	X509_CRL *crl =
 	    der.len > INT_MAX ? NULL : d2i_X509_CRL(NULL, &p, (long)der.len);
-	const char *why = crl == NULL ? NULL : flaw(crl);
+	const char *why = crl == NULL ? NULL : find(crl);
 	enum code rc = E_OK;
 
 	if (crl == NULL) {
@@ -156,4 +166,14 @@ enum code ztunnel_crl_check(struct span der, struct err *e)
 	}
 	X509_CRL_free(crl);
 	return openssl_done(rc);
+}
+
+enum code ztunnel_crl_check(struct span der, struct err *e)
+{
+	return check(der, flaw, e);
+}
+
+enum code ztunnel_crl_check_future(struct span der, struct err *e)
+{
+	return check(der, future_flaw, e);
 }

@@ -43,6 +43,9 @@ must "a CA has a version 1 CRL" ca_new first
 expect 0 "importing it warns" 'Warning: .*CN=first.*version 1.*ztunnel' import first.both
 check "the node that serves ztunnels has an alarm" wait_for 5 alarms east 'ztunnel.*CN=first.*version 1'
 check "the other has none" alarm_over west ztunnel
+must "the CA issues a version 2 CRL without a number" crl_new first $'crl_extensions=x\n[x]\nauthorityKeyIdentifier=keyid:always'
+expect 0 "importing it warns of later ztunnels" 'Warning: .*CN=first has no CRL number.*rustls-webpki 0.104' import first.both
+check "and so does the node" wait_for 5 status_of east 'any(.warnings[]; test("CN=first has no CRL number"))'
 must "the CA issues a version 2 CRL" crl_new first crlnumber=first.number
 check "importing that does not warn" prints_no Warning import first.both
 check "it replaces the other" wait_for 5 published_are 1

@@ -37,7 +37,9 @@ void doctor_ca_crl(
 	MUST(pki_pem_add(out, "X509 CRL", buf_span(&der), &err));
 }
 
-void doctor_ca_crl_v1(struct buf *out, const struct doctor_ca *signer)
+/* Without an extension, which it frees, the CRL is of version 1. */
+static void add_old_crl(
+    struct buf *out, const struct doctor_ca *signer, X509_EXTENSION *extension)
 {
 	ASN1_TIME *time = ASN1_TIME_set(NULL, DOCTOR_NOW_S);
 	X509_NAME *name = X509_NAME_new();
@@ -49,6 +51,13 @@ void doctor_ca_crl_v1(struct buf *out, const struct doctor_ca *signer)
 	    name, "CN", MBSTRING_ASC, (const uint8_t *)"old", -1, -1, 0);
 	X509_CRL_set_issuer_name(crl, name);
 	X509_CRL_set1_lastUpdate(crl, time);
+	if (extension != NULL) {
+		X509_CRL_set_version(crl, X509_CRL_VERSION_2);
+		ASN1_TIME_set(time, DOCTOR_NOW_S + DOCTOR_DAY_S);
+		X509_CRL_set1_nextUpdate(crl, time);
+		X509_CRL_add_ext(crl, extension, -1);
+		X509_EXTENSION_free(extension);
+	}
 	HOLDS(X509_CRL_sign(crl, signer->key, EVP_sha256()) > 0);
 	len = i2d_X509_CRL(crl, &der);
 	MUST(pki_pem_add(out, "X509 CRL", span_of(der, (size_t)len), &err));
@@ -56,6 +65,17 @@ void doctor_ca_crl_v1(struct buf *out, const struct doctor_ca *signer)
 	X509_CRL_free(crl);
 	X509_NAME_free(name);
 	ASN1_TIME_free(time);
+}
+
+void doctor_ca_crl_v1(struct buf *out, const struct doctor_ca *signer)
+{
+	add_old_crl(out, signer, NULL);
+}
+
+void doctor_ca_crl_unnumbered(struct buf *out, const struct doctor_ca *signer)
+{
+	add_old_crl(out, signer,
+	    X509V3_EXT_conf_nid(NULL, NULL, NID_issuer_alt_name, "DNS:old"));
 }
 
 static void add_extension(X509 *cert, X509 *issuer, int nid, const char *text)

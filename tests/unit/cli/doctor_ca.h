@@ -25,5 +25,7 @@ void doctor_ca_server(struct buf *out, const struct doctor_ca *ca,
 
 /* Another CA's CRL of version 1. */
 void doctor_ca_crl_v1(struct buf *out, const struct doctor_ca *signer);
+/* The same of version 2, without a CRL number. */
+void doctor_ca_crl_unnumbered(struct buf *out, const struct doctor_ca *signer);
 
 #endif

@@ -114,6 +114,18 @@ TEST(a_crl_that_only_ztunnel_rejects_is_a_finding_for_ztunnel)
 	row_is("namespace", "quorate yes");
 }
 
+TEST(a_crl_without_a_number_is_a_note_for_ztunnel)
+{
+	doctor_ca_crl_unnumbered(&f.crls, &ca);
+	add_namespace("istio-system", "{}");
+	add_namespace("shop", "{}");
+	finds("");
+	add(f.mesh.ztunnels, ZTUNNEL);
+	finds("ztunnel-crl-number");
+	row_is("ztunnel", "quorate yes");
+	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
+}
+
 TEST(a_suspension_is_a_finding_where_it_is_not_known_to_work)
 {
 	f.status = json_pack("{s:[{s:i, s:s, s:[s]}]}", "suspended", "node", 9,

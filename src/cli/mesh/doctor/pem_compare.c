@@ -12,7 +12,6 @@
 #include "pki/chain.h"
 #include "pki/pki.h"
 #include "pki/foreign/upstream_crl.h"
-#include "pki/foreign/ztunnel.h"
 #include "pki/void_crl.h"
 #include "pki/x509/decode.h"
 
@@ -308,7 +307,8 @@ enum code pem_drop_unused_crls(
 	return rc;
 }
 
-enum code pem_check_for_ztunnel(struct span text, struct err *e)
+enum code pem_check_for_ztunnel(
+    struct span text, ztunnel_check *check, struct err *e)
 {
 	struct blocks crls;
 	enum code rc = E_OK;
@@ -318,7 +318,7 @@ enum code pem_check_for_ztunnel(struct span text, struct err *e)
 		uint8_t *der = NULL;
 		int len = i2d_X509_CRL(crls.v[i], &der);
 
-		rc = len > 0 ? ztunnel_crl_check(span_of(der, (size_t)len), e)
+		rc = len > 0 ? check(span_of(der, (size_t)len), e)
 			     : err_nomem(e);
 		OPENSSL_free(der);
 	}

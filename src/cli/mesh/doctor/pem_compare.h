@@ -8,6 +8,7 @@
 #include <jansson.h>
 
 #include "ca/ca.h"
+#include "pki/foreign/ztunnel.h"
 
 #define PEM_BLOCKS_MAX 1024
 
@@ -41,7 +42,8 @@ enum pem_state pem_compare_serving(
 enum code pem_drop_unused_crls(
     struct buf *published, const struct ca_view *v, struct err *e) MUST_CHECK;
 
-/* E_UNSUPPORTED: ztunnel cannot parse one of these CRLs. */
-enum code pem_check_for_ztunnel(struct span text, struct err *e) MUST_CHECK;
+/* E_UNSUPPORTED: one of these CRLs fails that check. */
+enum code pem_check_for_ztunnel(
+    struct span text, ztunnel_check *check, struct err *e) MUST_CHECK;
 
 #endif

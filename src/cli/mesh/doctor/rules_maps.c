@@ -195,11 +195,17 @@ void maps_check_ztunnel(struct exam *x, struct subject *s)
 	    "converts its CRL; a corporate CA must issue one of version 2, "
 	    "with a CRL number. Then restart ztunnel: one that started with "
 	    "this file checks nothing until it is restarted."};
-	const char *text =
-	    output_string(json_object_get(x->f->crl_maps, s->ns), "text");
+	static const struct check unnumbered = {"ztunnel-crl-number",
+	    SEVERITY_NOTE, ENFORCED_YES, false,
+	    "Before you upgrade Istio, ask that CA for a CRL with a number."};
+	struct span text = span_str(
+	    output_string(json_object_get(x->f->crl_maps, s->ns), "text"));
 	struct err e = {0};
 
-	if (pem_check_for_ztunnel(span_str(text), &e) != E_OK)
+	if (pem_check_for_ztunnel(text, ztunnel_crl_check, &e) != E_OK)
 		findings_find(x->r, s, &rejected,
 		    "ztunnel ignores all CRLs, because %s.", e.text);
+	if (pem_check_for_ztunnel(text, ztunnel_crl_check_future, &e) != E_OK)
+		findings_find(x->r, s, &unnumbered, "In ConfigMap %s, %s.",
+		    CRL_MAP, e.text);
 }
