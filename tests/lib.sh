@@ -299,7 +299,7 @@ world_new() {
 	[ -n "$NET" ] || net_free || exit 1
 	mkdir "$T/log" "$T/tokens"
 	echo 'correct horse battery staple' >"$T/passphrase"
-	export QUORATE_IDENTITY=$T/admin
+	export QUORATE_IDENTITY=$T/admin XDG_STATE_HOME=$T/state
 	unset QUORATE_SERVER
 }
 

@@ -71,6 +71,12 @@ int platform_exchange(const char *a, const char *b)
 	return renameat2(AT_FDCWD, a, AT_FDCWD, b, RENAME_EXCHANGE);
 }
 
+uint64_t platform_changed_ns(const struct stat *st)
+{
+	return (uint64_t)st->st_ctim.tv_sec * 1000000000 +
+	       (uint64_t)st->st_ctim.tv_nsec;
+}
+
 void platform_read_ahead(int fd, off_t len)
 {
 	(void)posix_fadvise(fd, 0, len, POSIX_FADV_WILLNEED);

@@ -11,6 +11,7 @@
 #include <semaphore.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 #include <time.h>
 
@@ -47,6 +48,8 @@ int platform_allocate(int fd, off_t len);
 int platform_exchange(const char *a, const char *b);
 /* Also true of a bind mount within one file system. */
 bool platform_is_mount_point(const char *dir);
+/* When the file or its attributes last changed. */
+uint64_t platform_changed_ns(const struct stat *st);
 /* A hint that the file's first bytes will be read soon. */
 void platform_read_ahead(int fd, off_t len);
 

@@ -9,6 +9,8 @@
  *   wrong   signatures are damaged
  *   final   one attempt at the PIN is left
  *   vague   logins fail with a code that names no cause
+ *   counts  after a login, it reports that a wrong PIN was presented
+ *   fatal   logins end the process
  *   key0    the key with ID 00 may not sign
  *   blip    a process's eighth C_GetTokenInfo fails, and removes the file
  *   lost    the next signature finds its session closed, and removes the file
@@ -24,6 +26,7 @@
 #include <p11-kit-1/p11-kit/pkcs11.h>
 
 static CK_FUNCTION_LIST *real, own;
+static bool tried;
 
 static const char *file(const char *name)
 {
@@ -65,6 +68,8 @@ static CK_RV token_info(CK_SLOT_ID slot, CK_TOKEN_INFO *info)
 		return CKR_DEVICE_ERROR;
 	if (rv == CKR_OK && is("final"))
 		info->flags |= CKF_USER_PIN_FINAL_TRY;
+	if (rv == CKR_OK && is("counts") && tried)
+		info->flags |= CKF_USER_PIN_COUNT_LOW;
 	return rv;
 }
 
@@ -82,6 +87,9 @@ static CK_RV log_in(
     CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, CK_ULONG len)
 {
 	count("logins");
+	tried = true;
+	if (is("fatal"))
+		_exit(1);
 	return is("vague") ? CKR_FUNCTION_FAILED
 			   : real->C_Login(session, user, pin, len);
 }

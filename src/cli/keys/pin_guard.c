@@ -1,83 +1,123 @@
 #include "cli/keys/pin_guard.h"
 
+#include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "cli/keys/pkcs11_module.h"
-#include "pki/pki.h"
+#include <sodium.h>
 
-/* For a failure whose code does not say whether the PIN is the cause. */
+#include "base/clock.h"
+
+/* Unclear failures in a row, for a node or a proven PIN.  Devices allow three.
+ * A node then still tries now and then, because nobody may be there. */
 #define UNCLEAR_TRIES 2
 #define UNCLEAR_PAUSE_MINUTES 5
 
-static struct pin_guard *guard;
-
-static bool is_wrong_pin(CK_RV rv)
-{
-	return rv == CKR_PIN_INCORRECT || rv == CKR_PIN_INVALID ||
-	       rv == CKR_PIN_LEN_RANGE;
-}
-
-static bool costs_no_attempt(CK_RV rv)
-{
-	return rv == CKR_DEVICE_ERROR || rv == CKR_DEVICE_REMOVED ||
-	       rv == CKR_TOKEN_NOT_PRESENT || rv == CKR_SESSION_CLOSED ||
-	       rv == CKR_SESSION_HANDLE_INVALID || rv == CKR_SESSION_COUNT ||
-	       rv == CKR_PIN_LOCKED;
-}
-
-static bool has_failed(struct span pin)
-{
-	uint8_t sum[SHA256_LEN];
-
-	sha256_of(sum, pin);
-	return guard->refusal != CKR_OK &&
-	       memcmp(sum, guard->pin, sizeof(sum)) == 0;
-}
+static struct pin_guard own, *guard = &own;
 
 void pin_guard_use(struct pin_guard *g)
 {
 	guard = g;
 }
 
-enum code pin_guard_check(
-    CK_FUNCTION_LIST *module, CK_SLOT_ID slot, struct span pin, struct err *e)
+bool pin_guard_is_of_node(void)
 {
-	CK_TOKEN_INFO info;
+	return guard != &own;
+}
 
-	if (guard == NULL)
-		return E_OK;
-	if (has_failed(pin) && is_wrong_pin(guard->refusal))
+void pin_guard_asking(bool asking)
+{
+	guard->asking = asking;
+}
+
+static void id_of(const struct pin *p, uint8_t id[SHA256_LEN])
+{
+	uint8_t both[2 * SHA256_LEN];
+
+	sha256_of(both, span_str(p->route.device));
+	sha256_of(both + SHA256_LEN, buf_span(&p->text));
+	sha256_of(id, span_of(both, sizeof(both)));
+	sodium_memzero(both, sizeof(both));
+}
+
+/* The PIN's entry, or else a new one in place of the oldest. */
+static struct pin_failure *entry_of(const struct pin *p)
+{
+	struct pin_failure *all = guard->failures, *f, *oldest = all;
+	uint8_t id[SHA256_LEN];
+
+	id_of(p, id);
+	for (f = all; f < all + PIN_GUARD_FAILURES; f++) {
+		if (memcmp(f->id, id, sizeof(id)) == 0)
+			break;
+		if (f->last_ms < oldest->last_ms)
+			oldest = f;
+	}
+	if (f == all + PIN_GUARD_FAILURES) {
+		f = oldest;
+		*f = (struct pin_failure){0};
+		memcpy(f->id, id, sizeof(id));
+	}
+	sodium_memzero(id, sizeof(id));
+	return f;
+}
+
+static enum code refused(const struct pin *p, const char *why, struct err *e)
+{
+	if (p->route.version[0] == '\0')
+		return err_set(e, E_DENIED, "%s, and is not tried again", why);
+	return err_set(e, E_DENIED,
+	    "%s, and is not tried again: correct the PIN file, or touch it "
+	    "%sif "
+	    "it is right",
+	    why, pin_guard_is_of_node() ? "and restart the node " : "");
+}
+
+static enum code check_unclear(
+    const struct pin *p, const struct pin_failure *f, struct err *e)
+{
+	if (!pin_guard_is_of_node() &&
+	    f->count >= (p->proven ? UNCLEAR_TRIES : 1))
 		return err_set(e, E_DENIED,
-		    "%s, and is not tried again: correct the PIN file, or "
-		    "restart the node if it is right",
-		    pkcs11_result_text(guard->refusal));
-	if (has_failed(pin) && guard->failures >= UNCLEAR_TRIES &&
-	    clock_mono_ms() - guard->failed_ms <
-		UNCLEAR_PAUSE_MINUTES * 60000ULL)
+		    "%s; the PIN may be the cause, so this command does not "
+		    "present it again",
+		    f->why);
+	if (f->count >= UNCLEAR_TRIES &&
+	    clock_mono_ms() - f->last_ms < UNCLEAR_PAUSE_MINUTES * 60000ULL)
 		return err_set(e, E_DENIED,
 		    "cannot log in: %s; retrying every %d minutes: check the "
 		    "PIN file, or restart the node",
-		    pkcs11_result_text(guard->refusal), UNCLEAR_PAUSE_MINUTES);
-	if (module->C_GetTokenInfo(slot, &info) == CKR_OK &&
-	    (info.flags & CKF_USER_PIN_FINAL_TRY) != 0)
-		return err_set(e, E_DENIED,
-		    "one more wrong PIN would lock it "
-		    "(CKF_USER_PIN_FINAL_TRY): check the PIN file, and log in "
-		    "once with the vendor's tool");
+		    f->why, UNCLEAR_PAUSE_MINUTES);
 	return E_OK;
 }
 
-void pin_guard_note(struct span pin, CK_RV rv)
+enum code pin_guard_begin(const struct pin *p, struct err *e)
 {
-	if (guard == NULL || costs_no_attempt(rv))
-		return;
-	if (rv == CKR_OK || rv == CKR_USER_ALREADY_LOGGED_IN) {
-		guard->failures = 0;
-		return;
-	}
-	guard->failures = has_failed(pin) ? guard->failures + 1 : 1;
-	guard->failed_ms = clock_mono_ms();
-	sha256_of(guard->pin, pin);
-	guard->refusal = rv;
+	struct pin_failure *f;
+	char why[PIN_WHY_MAX];
+
+	if (pin_record_find(&p->route, why))
+		return refused(p, why, e);
+	f = entry_of(p);
+	if (f->refused)
+		return refused(p, f->why, e);
+	if (check_unclear(p, f, e) != E_OK)
+		return E_DENIED;
+	f->count++;
+	f->last_ms = clock_mono_ms();
+	(void)snprintf(f->why, sizeof(f->why), "the login did not finish");
+	return E_OK;
+}
+
+void pin_guard_end(struct pin *p, enum pin_result result, const char *why)
+{
+	struct pin_failure *f = entry_of(p);
+
+	p->proven |= result == PIN_ACCEPTED;
+	f->refused = result == PIN_REFUSED;
+	(void)snprintf(f->why, sizeof(f->why), "%s", why);
+	if (f->refused)
+		pin_record_add(&p->route, f->why);
+	if (result == PIN_ACCEPTED ||
+	    (result == PIN_UNTRIED && --f->count == 0))
+		sodium_memzero(f, sizeof(*f));
 }

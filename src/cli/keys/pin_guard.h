@@ -1,25 +1,49 @@
-/* pin_guard.h -- Keeps a node's repeated logins from locking an HSM's PIN. */
+/* pin_guard.h -- Decides whether a PIN may be presented to a device, which
+ * locks after a few wrong ones.  Every presentation, to an HSM or through a KMS
+ * program, lies between pin_guard_begin and pin_guard_end.  Not thread-safe. */
 #ifndef QUORATE_CLI_PIN_GUARD_H
 #define QUORATE_CLI_PIN_GUARD_H
 
-#include <p11-kit/pkcs11.h>
+#include <stdatomic.h>
 
-#include "base/buf.h"
+#include "base/sha256.h"
+#include "cli/keys/pin_record.h"
 
-struct pin_guard {
-	CK_RV refusal;      /* CKR_OK: no PIN was refused */
-	uint8_t pin[32];    /* SHA-256 of the last one that was */
-	unsigned failures;  /* of that one, in a row */
-	uint64_t failed_ms; /* the last of them; monotonic */
+#define PIN_GUARD_FAILURES 8
+
+struct pin {
+	struct buf text; /* its owner wipes it */
+	struct pin_route route;
+	bool proven; /* the device has accepted it before */
 };
 
-/* Borrows g for good.  Without it, the other two functions do nothing. */
+enum pin_result {
+	PIN_ACCEPTED,
+	PIN_UNTRIED, /* the failure has cost no try */
+	PIN_UNCLEAR, /* it may have */
+	PIN_REFUSED,
+};
+
+struct pin_guard {
+	struct pin_failure {
+		uint8_t id[SHA256_LEN]; /* of the device and the PIN */
+		unsigned count;         /* in a row; 0: the entry is free */
+		bool refused;
+		uint64_t last_ms; /* monotonic */
+		char why[PIN_WHY_MAX];
+	} failures[PIN_GUARD_FAILURES];
+	atomic_bool asking; /* a person is typing, so no time limit applies */
+};
+
+/* For a node, whose guard outlives the process.  Borrows g for good. */
 void pin_guard_use(struct pin_guard *g);
-/* Before C_Login.  E_DENIED: this PIN was refused before, or the HSM has only
- * one attempt left, perhaps because of other nodes. */
-enum code pin_guard_check(CK_FUNCTION_LIST *module, CK_SLOT_ID slot,
-    struct span pin, struct err *e) MUST_CHECK;
-/* After C_Login. */
-void pin_guard_note(struct span pin, CK_RV rv);
+bool pin_guard_is_of_node(void);
+void pin_guard_asking(bool asking);
+
+/* E_DENIED: the PIN must not be presented, because of how it failed before.
+ * After E_OK it counts as PIN_UNCLEAR, in case the process does not survive. */
+enum code pin_guard_begin(const struct pin *p, struct err *e) MUST_CHECK;
+/* why: what the device said. */
+void pin_guard_end(struct pin *p, enum pin_result result, const char *why);
 
 #endif

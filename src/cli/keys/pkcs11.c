@@ -8,6 +8,7 @@
 #include <openssl/ec.h>
 
 #include "cli/keys/passphrase.h"
+#include "cli/keys/pkcs11_login.h"
 #include "cli/keys/pkcs11_object.h"
 #include "pki/far_key.h"
 #include "pki/root.h"

@@ -5,8 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/keys/passphrase.h"
-#include "cli/keys/pin_guard.h"
+#include "cli/keys/pkcs11_login.h"
 #include "cli/keys/pkcs11_module.h"
 #include "cli/term/output.h"
 
@@ -99,80 +98,6 @@ static enum code no_single_match(
 					    : "module-path names its module");
 }
 
-/* ---- Logging in ---- */
-
-static bool has_pin(const struct pkcs11_uri *uri)
-{
-	return uri->pin_value.p != NULL ||
-	       pin_file((const char *)uri->pin_source.p) != NULL;
-}
-
-/* An HSM with a PIN pad may still take a typed secret, as an activated Luna
- * partition does.  An empty answer, or no terminal, leaves it to the pad. */
-static enum code take_pin(
-    struct pkcs11_session *s, const struct pkcs11_uri *uri, struct err *e)
-{
-	const char *value = (const char *)uri->pin_value.p;
-	char name[64];
-	enum code rc;
-
-	pki_wipe(&s->pin);
-	if (value != NULL)
-		return buf_add_str(&s->pin, value) ? E_OK : err_nomem(e);
-	if (has_pin(uri) ||
-	    (s->info.flags & CKF_PROTECTED_AUTHENTICATION_PATH) == 0)
-		return pin_get(
-		    (const char *)uri->pin_source.p, s->name, &s->pin, e);
-	(void)snprintf(
-	    name, sizeof(name), "%s (or Enter for its PIN pad)", s->name);
-	rc = pin_get(NULL, name, &s->pin, e);
-	return rc == E_INVAL || rc == E_NOTFOUND ? E_OK : rc;
-}
-
-CK_RV pkcs11_give_pin(struct pkcs11_session *s, CK_USER_TYPE user)
-{
-	CK_RV rv = s->bad_pin;
-
-	if (rv == CKR_OK)
-		rv = s->module->C_Login(s->handle, user,
-		    s->pin.len > 0 ? s->pin.p : NULL, s->pin.len);
-	pin_guard_note(buf_span(&s->pin), rv);
-	if (rv >= CKR_PIN_INCORRECT && rv <= CKR_PIN_LOCKED)
-		s->bad_pin = rv;
-	/* Two keys' URIs may reach one HSM by different paths. */
-	return rv == CKR_USER_ALREADY_LOGGED_IN ? CKR_OK : rv;
-}
-
-enum code pkcs11_log_in(
-    struct pkcs11_session *s, const struct pkcs11_uri *uri, struct err *e)
-{
-	enum code rc;
-	CK_RV rv;
-
-	if (s->logged_in)
-		return E_OK;
-	if ((rc = take_pin(s, uri, e)) != E_OK ||
-	    (rc = pin_guard_check(s->module, s->slot, buf_span(&s->pin), e)) !=
-		E_OK)
-		return rc;
-	rv = pkcs11_give_pin(s, CKU_USER);
-	s->logged_in = rv == CKR_OK;
-	return s->logged_in
-		   ? E_OK
-		   : pkcs11_refused(s, rv, "cannot log in with the PIN", e);
-}
-
-/* nShield's accelerator slot needs no login, and refuses every one. */
-static enum code log_in_if_needed(
-    struct pkcs11_session *s, const struct pkcs11_uri *uri, struct err *e)
-{
-	bool required = (s->info.flags & CKF_LOGIN_REQUIRED) != 0;
-	enum code rc =
-	    required || has_pin(uri) ? pkcs11_log_in(s, uri, e) : E_OK;
-
-	return rc == E_DENIED && !required && s->bad_pin == CKR_OK ? E_OK : rc;
-}
-
 /* ---- Sessions ---- */
 
 static struct pkcs11_session sessions[SESSIONS_MAX];
@@ -182,7 +107,7 @@ static pid_t owner;
 static void close_one(struct pkcs11_session *s)
 {
 	(void)s->module->C_CloseSession(s->handle);
-	pki_wipe(&s->pin);
+	pki_wipe(&s->pin.text);
 }
 
 /* An HSM behind a connector would keep them until they time out. */
@@ -232,7 +157,7 @@ static enum code open_one(
 	memcpy(s->name, s->info.label, len);
 	if (rv != CKR_OK && open_as(s, !s->writable) != CKR_OK)
 		return pkcs11_refused(s, rv, "cannot open a session", e);
-	if ((rc = log_in_if_needed(s, uri, e)) != E_OK) {
+	if ((rc = pkcs11_log_in_if_needed(s, uri, e)) != E_OK) {
 		close_one(s);
 		return rc;
 	}

@@ -4,6 +4,7 @@
 #ifndef QUORATE_CLI_PKCS11_SESSION_H
 #define QUORATE_CLI_PKCS11_SESSION_H
 
+#include "cli/keys/pin_guard.h"
 #include "cli/keys/pkcs11_uri.h"
 
 struct pkcs11_session {
@@ -13,7 +14,8 @@ struct pkcs11_session {
 	CK_SESSION_HANDLE handle;
 	unsigned reopened; /* each time, the handles of objects expire */
 	bool writable, logged_in;
-	struct buf pin; /* empty: the HSM has a PIN pad */
+	struct pin pin; /* empty: the HSM has a PIN pad */
+	bool typed;     /* by a person, on the terminal or the pad */
 	CK_RV bad_pin;  /* a refused PIN is not tried again: it would lock */
 	char name[33];  /* its label */
 };
@@ -26,11 +28,6 @@ enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
     struct pkcs11_session **out, struct err *e) MUST_CHECK;
 /* Replaces a lost session and its login, if the same HSM is in the slot. */
 CK_RV pkcs11_session_reopen(struct pkcs11_session *s);
-/* Logs in, if pkcs11_session_open did not have to. */
-enum code pkcs11_log_in(struct pkcs11_session *s, const struct pkcs11_uri *uri,
-    struct err *e) MUST_CHECK;
-/* Gives the PIN of that login. */
-CK_RV pkcs11_give_pin(struct pkcs11_session *s, CK_USER_TYPE user);
 
 /* Returns E_DENIED, with a text that names the HSM and rv. */
 enum code pkcs11_refused(

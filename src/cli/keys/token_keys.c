@@ -97,6 +97,7 @@ static void start_worker(struct supervisor *s)
 {
 	int pair[2];
 
+	s->m->pin.asking = false;
 	begin(s, OPENING, SLOW_STEP_MS);
 	if (platform_packet_pair(pair) == 0) {
 		s->fd = pair[0];
@@ -188,6 +189,10 @@ static void check_time(struct supervisor *s)
 	uint64_t step_ms = s->m->step_ms, taken_ms = clock_mono_ms() - step_ms;
 	char why[80];
 
+	if (s->task == OPENING && s->m->pin.asking) {
+		s->m->step_ms = clock_mono_ms();
+		return;
+	}
 	if (s->task == IDLE || taken_ms < s->limit_ms)
 		return;
 	s->late = true;

@@ -237,6 +237,7 @@ void token_worker_create(struct token_memory *m, int fd)
 {
 	struct err e = {0};
 
+	pin_guard_use(&m->pin);
 	serve(m, fd, generate_keys(m, &e) == E_OK, &e);
 }
 

@@ -1,0 +1,91 @@
+#!/bin/bash
+# Commands and nodes that start again and again do not use up the tries of an HSM's PIN.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+world_new
+export HSM_FAULTS=$T/faults
+mkdir "$HSM_FAULTS"
+pin=161803
+
+faults() { # fault...: and forgets the logins so far
+	rm -f "$HSM_FAULTS"/*
+	(cd "$HSM_FAULTS" && touch logins "$@")
+}
+logins() { same "$2" "$1" "$(wc -c <"$HSM_FAULTS/logins")"; } # number claim
+unready() { fails_with "the issuer keys' HSM: .*$1" node_ready east; }
+patient() { node_ready east || unready 'being opened'; }
+typing() { python3 "$ROOT/tests/e2e/typist.py" "$@"; }
+alice() { # PIN attribute
+	echo "${her_uri}$1" >"$T/alice/operator.key"
+	"${@:2}" quorate operator list --identity "$T/alice"
+}
+
+must "an HSM" hsm_make
+her_uri="pkcs11:token=part;object=alice?module-path=$B/tests/hsm.so&"
+must "east has its keys there" domain_new east --set "issuer_key=$HSM_URI"
+must "so has an operator" q operator add alice --new "$T/alice" --operator-key "${her_uri}pin-source=$T/pin"
+
+# ---- Commands ----
+
+faults
+echo 000000 >"$T/hers"
+expect 1 "a wrong PIN is refused" CKR_PIN_INCORRECT alice "pin-source=$T/hers"
+expect 1 "the next command does not present that file" 'not tried again.*touch' alice "pin-source=$T/hers"
+logins 1 "both cost one try"
+echo $pin >"$T/hers"
+check "the corrected file is presented" alice "pin-source=$T/hers"
+
+faults
+expect 1 "an empty PIN is refused" 'PIN is empty' alice pin-value=
+logins 0 "it costs no try"
+
+faults final
+expect 1 "a PIN that may have used the other tries does not get the last" FINAL_TRY alice pin-value=000000
+logins 0 "it is not presented"
+expect 0 "a file that was never refused gets it, with a warning" 'warning: .*one more wrong PIN' alice "pin-source=$T/hers"
+expect 0 "a person gets it, with a warning" 'warning: .*one more wrong PIN' alice '' typing 0 $pin
+
+faults vague counts
+expect 1 "a login fails without a cause, and the HSM counts it" CKR_FUNCTION_FAILED alice "pin-source=$T/hers"
+expect 1 "that is taken for a refusal" 'not tried again' alice "pin-source=$T/hers"
+logins 1 "it costs one try"
+
+# ---- Nodes ----
+
+faults
+echo 000000 >"$T/pin-west"
+for start in first second; do
+	expect 1 "the $start join with a wrong PIN fails" CKR_PIN_INCORRECT node_ask west --set "issuer_key=$HSM_URI-west"
+	rm -f "$T/tokens/join-west"
+done
+logins 1 "both joins cost one try"
+faults final
+echo 000001 >"$T/pin-south"
+expect 1 "a join leaves the last try to a person" FINAL_TRY node_ask south --set "issuer_key=$HSM_URI-south"
+
+faults
+echo 000000 >"$T/pin"
+for start in first second; do
+	node_stop east && node_start east
+	check "the $start start reports a wrong PIN" wait_for 20 unready 'CKR_PIN_INCORRECT.*not tried again'
+done
+logins 1 "both starts cost one try"
+echo $pin >"$T/pin"
+check "the corrected PIN needs no restart" node_wait east
+
+node_stop east
+faults fatal
+node_start east
+check "logins that end the module's process pause" wait_for 20 unready 'every 5 minutes'
+logins 2 "two were tried"
+
+node_stop east
+faults
+sed -i 's/&pin-source=[^"'\'']*//' "$T/east/node.yaml"
+"${TIED[@]}" python3 "$ROOT/tests/e2e/typist.py" 7 $pin "${TIED[@]}" quorated --data "$T/east" >"$T/log/typed" &
+PID[east]=$!
+must "a node on a terminal asks for the PIN" wait_for 20 grep -q 'PIN for HSM' "$T/log/typed"
+check "typing is not taken for an HSM that hangs" stays 6 patient
+check "the node then becomes ready" node_wait east
+finish
