@@ -8,17 +8,17 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "base/text_file.h"
 #include "cli/keys/kms_file.h"
 #include "cli/keys/kms_program.h"
-#include "cli/keys/passphrase.h"
+#include "cli/keys/pin_guard.h"
+#include "cli/keys/yubikey.h"
 #include "cli/term/output.h"
 #include "pki/far_key.h"
 
 #define P384_DIGEST_LEN 48
 #define DIGEST_INFO_LEN 51 /* with a SHA-256 (RFC 8017 §9.2) */
 /* After a failure the program is left alone for so long.  Otherwise a command
- * would hang, or use up a PIN's tries, once for each node. */
+ * would hang once for each node. */
 #define REST_MS 10000
 #define MANY_SIGNATURES 100
 
@@ -27,6 +27,7 @@ struct kms_key {
 	char uri[KMS_URI_MAX];
 	struct buf spki, file;
 	EVP_PKEY *public;
+	struct yubikey *card; /* or NULL */
 	uint64_t rest_until_ms, signatures;
 };
 
@@ -46,43 +47,6 @@ static enum code name_call(
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc, "%.60s %s %.110s",
 				kms_program(k->uri), verb, k->uri);
-}
-
-/* Without a PIN the program tries the factory's, which uses up a try. */
-static enum code check_pin(const char *uri, struct err *e)
-{
-	char source[KMS_URI_MAX];
-	struct buf pin = {0};
-	enum code rc = E_OK;
-
-	if (strncmp(uri, KMS_YUBIKEY, strlen(KMS_YUBIKEY)) != 0 ||
-	    kms_uri_value(uri, "pin-prompt=", source))
-		return E_OK;
-	if (kms_uri_value(uri, "pin-source=", source))
-		rc = pin_get(source, "YubiKey", &pin, e);
-	if (rc == E_OK && text_trim(buf_span(&pin)).len == 0)
-		rc = err_set(e, E_INVAL,
-		    "the YubiKey's PIN is missing; give ?pin-source=FILE or "
-		    "?pin-prompt=PIN:");
-	pki_wipe(&pin);
-	return rc;
-}
-
-/* A KMS may throttle one of many signatures.  A first one is not repeated,
- * because its PIN may be wrong. */
-static enum code run(const struct kms_key *k, const char *verb,
-    const char *operand, struct buf *out, struct err *e)
-{
-	enum code rc = check_pin(k->uri, e);
-
-	if (rc == E_OK)
-		rc = kms_program_run(verb, k->uri, operand, out, e);
-	if (rc != E_UNAVAILABLE || k->signatures == 0)
-		return rc;
-	(void)fputs("The KMS did not sign; trying once more.\n", stderr);
-	(void)sleep(1);
-	buf_clear(out);
-	return kms_program_run(verb, k->uri, operand, out, e);
 }
 
 /* ---- Signing ---- */
@@ -113,6 +77,44 @@ static bool verifies(
 	return good;
 }
 
+/* Only the program knows what an external: URI means, and where its PIN is. */
+static enum code run_with_own_pin(const struct kms_key *k,
+    const struct kms_call *c, struct buf *out, struct err *e)
+{
+	struct pin pin = {.proven = k->signatures > 0};
+	enum code rc;
+
+	pin_record_device(&pin.route, span_str(k->uri));
+	if ((rc = pin_guard_begin(&pin, e)) != E_OK)
+		return rc;
+	rc = kms_program_run(c, out, e);
+	pin_guard_end(&pin, rc == E_OK ? PIN_ACCEPTED : PIN_UNCLEAR,
+	    "the program did not sign");
+	return rc;
+}
+
+/* A KMS may throttle one of many signatures.  One that needs a PIN is not
+ * repeated, nor is a first one, for which the program may have had a PIN. */
+static enum code run_sign(
+    const struct kms_key *k, const char *hex, struct buf *out, struct err *e)
+{
+	const struct kms_call c = {
+	    .verb = "sign", .uri = k->uri, .operand = hex};
+	enum code rc;
+
+	if (k->card != NULL)
+		return yubikey_sign(k->card, k->uri, hex, out, e);
+	if (kms_uri_names_pin(k->uri))
+		return run_with_own_pin(k, &c, out, e);
+	rc = kms_program_run(&c, out, e);
+	if (rc != E_UNAVAILABLE || k->signatures == 0)
+		return rc;
+	(void)fputs("The KMS did not sign; trying once more.\n", stderr);
+	(void)sleep(1);
+	buf_clear(out);
+	return kms_program_run(&c, out, e);
+}
+
 static enum code ask_signature(const struct kms_key *k, const uint8_t *digest,
     struct buf *sig, struct err *e)
 {
@@ -121,7 +123,7 @@ static enum code ask_signature(const struct kms_key *k, const uint8_t *digest,
 	enum code rc;
 
 	hex_encode(hex, digest, digest_len(k));
-	rc = run(k, "sign", hex, &text, e);
+	rc = run_sign(k, hex, &text, e);
 	if (rc == E_OK &&
 	    (base64_decode(sig, buf_span(&text), BASE64_STD, NULL) != E_OK ||
 		sig->len == 0))
@@ -166,11 +168,13 @@ static size_t sign(void *ctx, struct span input, uint8_t *out, size_t room)
 
 /* ---- Opening ---- */
 
-static enum code ask_key(
-    const struct kms_key *k, struct buf *spki, struct err *e)
+static enum code ask_key(struct kms_key *k, struct buf *spki, struct err *e)
 {
+	const struct kms_call c = {.verb = "key", .uri = k->uri};
 	struct buf text = {0};
-	enum code rc = run(k, "key", NULL, &text, e);
+	enum code rc = strncmp(k->uri, KMS_YUBIKEY, strlen(KMS_YUBIKEY)) == 0
+			   ? yubikey_open(k->uri, &k->card, &text, e)
+			   : kms_program_run(&c, &text, e);
 
 	if (rc == E_OK)
 		rc = kms_public_key_read(buf_span(&text), spki, e);

@@ -110,6 +110,31 @@ bool kms_uri_value(const char *uri, const char *start, char out[KMS_URI_MAX])
 	return false;
 }
 
+bool kms_uri_names_pin(const char *uri)
+{
+	char value[KMS_URI_MAX];
+
+	return kms_uri_value(uri, "pin-", value) ||
+	       kms_uri_value(uri, "pinfile=", value);
+}
+
+/* The program skips an attribute without a value. */
+void kms_uri_without_pin(struct buf *out, const char *uri)
+{
+	const char *gap = "";
+
+	buf_add_str(out, KMS_YUBIKEY);
+	for (struct span one = {0}; next_attribute(uri, &one);) {
+		struct span rest = one;
+
+		if (one.len == 0 || one.p[one.len - 1] == '=' ||
+		    span_skip(&rest, "pin-"))
+			continue;
+		buf_printf(out, "%s%.*s", gap, (int)one.len, one.p);
+		gap = ";";
+	}
+}
+
 enum code kms_uri_read(struct span text, char uri[KMS_URI_MAX], struct err *e)
 {
 	static const struct {

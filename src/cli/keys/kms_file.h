@@ -30,5 +30,9 @@ enum code kms_file_write(struct buf *file, const char *uri, struct span spki,
 /* The value of the first attribute that begins with `start`, such as "name=".
  */
 bool kms_uri_value(const char *uri, const char *start, char out[KMS_URI_MAX]);
+/* Does it have an attribute such as pin-source? */
+bool kms_uri_names_pin(const char *uri);
+/* Appends a YubiKey's URI without a "?", and without what names its PIN. */
+void kms_uri_without_pin(struct buf *out, const char *uri);
 
 #endif

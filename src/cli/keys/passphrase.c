@@ -180,6 +180,12 @@ const char *pin_file(const char *source)
 			      : 5);
 }
 
+enum code pin_ask(
+    const char *prompt, const char *instead, struct buf *out, struct err *e)
+{
+	return from_terminal(prompt, NULL, instead, out, e);
+}
+
 enum code pin_get(
     const char *source, const char *token, struct buf *out, struct err *e)
 {

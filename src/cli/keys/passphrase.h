@@ -43,6 +43,9 @@ enum code key_password_get(
  * NULL: the one that QUORATE_PIN_FILE names, or else the terminal. */
 enum code pin_get(const char *source, const char *token, struct buf *out,
     struct err *e) MUST_CHECK;
+/* A PIN from the terminal.  instead: the advice for who has none. */
+enum code pin_ask(const char *prompt, const char *instead, struct buf *out,
+    struct err *e) MUST_CHECK;
 /* The file that pin_get would read; NULL: it would prompt. */
 const char *pin_file(const char *source);
 

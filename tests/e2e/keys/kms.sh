@@ -120,7 +120,7 @@ expect 1 "init refuses one key for root and operator" 'names the root key' \
 	q init --trust-domain new.example --cluster east --admin new --data new-data \
 	--root-key "$kms/other" --operator-key "$kms/./other"
 for uri in 'azurekms:vault=v-1;name=k?version=1' cloudkms:projects/p/locations/l \
-	'yubikey:slot-id=9a?pin-'{prompt=PIN:,source=passphrase}; do
+	'yubikey:slot-id=9a?pin-source=passphrase'; do
 	KMS_FAULT=key:denies expect 1 "$uri reaches the program" 'access denied' add dave "$uri" --identity by-rsa
 done
 : >calls

@@ -70,3 +70,13 @@ TEST(a_uri_has_a_known_scheme_and_a_limited_length)
 	REFUSED(kms_uri_read(span_str("--kms=pkcs11:"), uri, &err), E_INVAL,
 	    "known scheme");
 }
+
+TEST(a_yubikey_uri_loses_only_its_pin_and_its_empty_attributes)
+{
+	struct buf out = {0};
+
+	kms_uri_without_pin(&out,
+	    "yubikey:pin-prompt=A:;serial=;slot-id=9a?pin-source=f&serial=7&");
+	assert_true(span_eq_str(buf_span(&out), "yubikey:slot-id=9a;serial=7"));
+	buf_free(&out);
+}
