@@ -45,8 +45,7 @@ const char *kms_program(const char *uri)
 		   : setting("QUORATE_KMS_PROGRAM", "step-kms-plugin");
 }
 
-/* In a process group of its own, the program could not prompt there. */
-static bool has_terminal(void)
+bool kms_program_has_terminal(void)
 {
 	int tty = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
 
@@ -89,7 +88,8 @@ static int spawn(struct child *c)
 	sigemptyset(&none);
 	posix_spawnattr_init(&attr);
 	posix_spawnattr_setsigmask(&attr, &none);
-	c->leads_group = !has_terminal();
+	/* In a process group of its own, the program could not prompt. */
+	c->leads_group = !kms_program_has_terminal();
 	posix_spawnattr_setflags(
 	    &attr, POSIX_SPAWN_SETSIGMASK |
 		       (c->leads_group ? POSIX_SPAWN_SETPGROUP : 0));

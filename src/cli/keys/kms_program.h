@@ -7,6 +7,8 @@
 
 /* A fixed name, or what QUORATE_KMS_PROGRAM says; never a part of the URI. */
 const char *kms_program(const char *uri);
+/* Could the program prompt? */
+bool kms_program_has_terminal(void);
 
 struct kms_call {
 	const char *verb, *uri, *operand; /* operand may be NULL */

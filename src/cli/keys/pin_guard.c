@@ -13,15 +13,17 @@
 #define UNCLEAR_PAUSE_MINUTES 5
 
 static struct pin_guard own, *guard = &own;
+static bool is_of_node;
 
-void pin_guard_use(struct pin_guard *g)
+void pin_guard_use(struct pin_guard *g, bool of_node)
 {
 	guard = g;
+	is_of_node = of_node;
 }
 
 bool pin_guard_is_of_node(void)
 {
-	return guard != &own;
+	return is_of_node;
 }
 
 void pin_guard_asking(bool asking)
@@ -67,8 +69,7 @@ static enum code refused(const struct pin *p, const char *why, struct err *e)
 		return err_set(e, E_DENIED, "%s, and is not tried again", why);
 	return err_set(e, E_DENIED,
 	    "%s, and is not tried again: correct the PIN file, or touch it "
-	    "%sif "
-	    "it is right",
+	    "%sif it is right",
 	    why, pin_guard_is_of_node() ? "and restart the node " : "");
 }
 

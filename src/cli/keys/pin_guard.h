@@ -35,8 +35,9 @@ struct pin_guard {
 	atomic_bool asking; /* a person is typing, so no time limit applies */
 };
 
-/* For a node, whose guard outlives the process.  Borrows g for good. */
-void pin_guard_use(struct pin_guard *g);
+/* For a guard that another process sees too.  of_node: nobody may be there, as
+ * opposed to a command.  Borrows g for good. */
+void pin_guard_use(struct pin_guard *g, bool of_node);
 bool pin_guard_is_of_node(void);
 void pin_guard_asking(bool asking);
 

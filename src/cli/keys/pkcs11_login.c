@@ -135,9 +135,9 @@ static enum code present(
 	*rv = s->module->C_Login(
 	    s->handle, user, text->len > 0 ? text->p : NULL, text->len);
 	result = result_of(*rv);
+	/* Two URIs may reach one HSM by different paths. */
 	if (*rv == CKR_USER_ALREADY_LOGGED_IN)
-		*rv =
-		    CKR_OK; /* two URIs may reach one HSM by different paths */
+		*rv = CKR_OK;
 	if (*rv != CKR_OK && known && tries_used(s, &after) &&
 	    (after & ~before) != 0)
 		result = PIN_REFUSED;

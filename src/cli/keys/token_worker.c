@@ -237,7 +237,7 @@ void token_worker_create(struct token_memory *m, int fd)
 {
 	struct err e = {0};
 
-	pin_guard_use(&m->pin);
+	pin_guard_use(&m->pin, false);
 	serve(m, fd, generate_keys(m, &e) == E_OK, &e);
 }
 
@@ -248,7 +248,7 @@ void token_worker_run(struct token_memory *m, int fd)
 	struct err e = {0};
 	enum code rc;
 
-	pin_guard_use(&m->pin);
+	pin_guard_use(&m->pin, true);
 	for (size_t i = 0; i <= UINT8_MAX; i++)
 		m->keys[i].open = false;
 	rc = m->listed ? E_OK : list_keys(m, &e);

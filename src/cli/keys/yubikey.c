@@ -72,35 +72,40 @@ static enum code read_pin(struct yubikey *y, struct err *e)
 	return rc == E_OK ? check_not_blank(&y->pin.text, e) : rc;
 }
 
-static enum code ask_pin(struct yubikey *y, const char *words, struct err *e)
+static enum code ask_pin(struct yubikey *y, struct err *e)
 {
-	char prompt[80];
+	char words[KMS_URI_MAX] = "", prompt[80];
+	struct err why = {0};
 	enum code rc;
 
-	y->typed = true;
-	y->pin = (struct pin){0};
+	(void)kms_uri_value(y->uri, PROMPT, words);
 	(void)snprintf(prompt, sizeof(prompt), "%.70s ",
 	    words[0] != '\0' ? words : "Enter PIN:");
-	rc = pin_ask(
-	    prompt, "write ?" SOURCE "FILE in the key's URI", &y->pin.text, e);
+	rc = pin_ask(prompt, "write ?" SOURCE "FILE in the key's URI",
+	    &y->pin.text, &why);
+	if (rc == E_OK)
+		return check_not_blank(&y->pin.text, e);
 	if (rc != E_NOTFOUND)
-		return rc == E_OK ? check_not_blank(&y->pin.text, e) : rc;
-	y->no_terminal = *e;
+		return err_set(e, rc, "%s", why.text);
+	y->no_terminal = why;
 	return E_OK;
 }
 
 /* As in the program, a file that can be read comes before the prompt. */
-static enum code take_pin(struct yubikey *y, struct err *e)
+static enum code choose_source(struct yubikey *y, struct err *e)
 {
 	char words[KMS_URI_MAX];
 	struct err why = {0};
 	enum code rc = read_pin(y, &why);
 
-	if (rc != E_OK && kms_uri_value(y->uri, PROMPT, words)) {
-		pki_wipe(&y->pin.text);
-		rc = ask_pin(y, words, &why);
-	}
-	return rc == E_OK ? rc : err_set(e, rc, "%s", why.text);
+	if (rc == E_OK)
+		return rc;
+	if (!kms_uri_value(y->uri, PROMPT, words))
+		return err_set(e, rc, "%s", why.text);
+	pki_wipe(&y->pin.text);
+	y->pin = (struct pin){0};
+	y->typed = true;
+	return E_OK;
 }
 
 /* ---- Running the program ---- */
@@ -166,8 +171,9 @@ static enum code ask_key(
 	    y, (struct kms_call){.verb = "key", .uri = uri}, pem, e);
 }
 
-/* `key` reads the PIN but does not present it.  A pipe shows whether it was
- * read, which it is not behind a wrapper that closes descriptors, like sudo. */
+/* `key` reads the PIN but does not present it, so an empty line will do.  A
+ * pipe shows whether it was read, which it is not behind a wrapper that closes
+ * descriptors, like sudo. */
 static enum code probe(struct yubikey *y, struct err *e)
 {
 	struct kms_call c = {.verb = "key", .uri = y->uri};
@@ -177,7 +183,7 @@ static enum code probe(struct yubikey *y, struct err *e)
 
 	if (platform_pipe(ends) != 0)
 		return cannot_pass(e);
-	rc = put_pin(y, ends[1]) ? E_OK : cannot_pass(e);
+	rc = write(ends[1], "\n", 1) == 1 ? E_OK : cannot_pass(e);
 	close(ends[1]);
 	c.secret_fd = ends[0];
 	if (rc == E_OK)
@@ -193,7 +199,7 @@ static enum code leave_pin_to_program(struct yubikey *y, struct err *e)
 		return err_set(e, E_INVAL,
 		    "it does not read the PIN from /dev/fd, so pin-source must "
 		    "name a regular file");
-	if (y->typed)
+	if (y->typed && y->no_terminal.code == E_OK)
 		output_error(stderr,
 		    "warning: the KMS program does not read the PIN from "
 		    "/dev/fd, so it asks for it each time; an empty answer may "
@@ -250,13 +256,14 @@ static void name_card(struct yubikey *y)
 
 static enum code open_card(struct yubikey *y, struct err *e)
 {
-	enum code rc = take_pin(y, e);
+	enum code rc = choose_source(y, e);
 
-	if (rc != E_OK)
+	if (rc != E_OK || ((rc = probe(y, e)) != E_OK && y->reads_ours))
 		return rc;
-	if (y->no_terminal.code != E_OK)
-		return ask_key(y, y->uri, &y->pem, e);
-	rc = probe(y, e);
+	/* A program that prompts by itself still must not sign unattended. */
+	if (y->typed && (y->reads_ours || !kms_program_has_terminal()) &&
+	    (rc = ask_pin(y, e)) != E_OK)
+		return rc;
 	if (!y->reads_ours)
 		rc = leave_pin_to_program(y, e);
 	name_card(y);

@@ -61,8 +61,10 @@ for start in first second; do
 done
 logins 1 "both joins cost one try"
 faults final
-echo 000001 >"$T/pin-south"
-expect 1 "a join leaves the last try to a person" FINAL_TRY node_ask south --set "issuer_key=$HSM_URI-south"
+echo $pin >"$T/pin-south"
+q token create --cluster south --out "$T/south.token" 2>/dev/null
+expect 0 "a join with the right PIN gets the last try, with a warning" 'warning: .*one more wrong PIN' \
+	q join --token-file "$T/south.token" --data "$T/south" --listen "$NET.3" --no-wait --set "issuer_key=$HSM_URI-south"
 
 faults
 echo 000000 >"$T/pin"

@@ -90,6 +90,9 @@ card "pin-source=$T/pin" closes
 check "one that loses descriptors reads the file itself" unattended operator list
 card pin-prompt=PIN: closes
 expect 0 "or prompts itself, with a warning" 'asks for it each time' typing $pin operator list
+card pin-prompt=PIN: closes
+expect 1 "but it signs nothing without a terminal" 'no terminal' unattended operator list
+spent 0 "which costs no try"
 card pin-source=/dev/fd/7 closes
 expect 1 "it is not left with an empty pipe" 'regular file' unattended operator list 7< <(echo $pin)
 spent 0 "so it presents no factory PIN"
