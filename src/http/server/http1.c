@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "http/message/field.h"
 
 static enum code refuse(int *status, int with, struct err *e, const char *why)
 {
@@ -10,36 +11,12 @@ static enum code refuse(int *status, int with, struct err *e, const char *why)
 	return err_set(e, E_INVAL, "%s", why);
 }
 
-/* Up to the first of that byte, which is taken too; the rest stays in s. */
-static struct span cut(struct span *s, char at)
-{
-	const uint8_t *p = s->len == 0 ? NULL : memchr(s->p, at, s->len);
-	struct span before = *s;
-
-	if (p == NULL) {
-		*s = SPAN_EMPTY;
-		return before;
-	}
-	before.len = (size_t)(p - s->p);
-	*s = span_of(p + 1, s->len - before.len - 1);
-	return before;
-}
-
-static struct span trim(struct span s)
-{
-	while (s.len > 0 && (s.p[0] == ' ' || s.p[0] == '\t'))
-		s = span_of(s.p + 1, s.len - 1);
-	while (s.len > 0 && (s.p[s.len - 1] == ' ' || s.p[s.len - 1] == '\t'))
-		s.len--;
-	return s;
-}
-
 /* A line without its CRLF; false: it has none, or other control bytes. */
 static bool cut_line(struct span *text, struct span *line)
 {
 	size_t had = text->len;
 
-	*line = cut(text, '\n');
+	*line = field_cut(text, '\n');
 	if (line->len == had || line->len == 0 ||
 	    line->p[line->len - 1] != '\r')
 		return false;
@@ -93,7 +70,8 @@ static enum code parse_line(
     struct span line, struct http1_request *out, int *status, struct err *e)
 {
 
-	struct span method = cut(&line, ' '), target = cut(&line, ' ');
+	struct span method = field_cut(&line, ' ');
+	struct span target = field_cut(&line, ' ');
 
 	out->method = HTTP1_OTHER;
 	for (int i = HTTP1_GET; i < HTTP1_OTHER; i++)
@@ -107,7 +85,7 @@ static enum code parse_line(
 		return refuse(
 		    status, 505, e, "only HTTP/1.0 and HTTP/1.1 are supported");
 	out->query = without_host(target);
-	out->path = cut(&out->query, '?');
+	out->path = field_cut(&out->query, '?');
 	if (out->path.len == 0 || out->path.p[0] != '/')
 		return refuse(status, 400, e, "the request names no path");
 	return E_OK;
@@ -138,18 +116,11 @@ static enum code take_length(struct span value, struct http1_request *out,
 	return E_OK;
 }
 
-static void take_connection(struct span value, struct http1_request *out)
-{
-	while (value.len > 0)
-		if (text_is(trim(cut(&value, ',')), "close"))
-			out->keep = false;
-}
-
 static enum code take_header(struct span line, struct http1_request *out,
     struct seen *seen, int *status, struct err *e)
 {
 	size_t had = line.len;
-	struct span name = cut(&line, ':'), value = trim(line);
+	struct span name = field_cut(&line, ':'), value = field_trim(line);
 
 	/* No space before the colon, no line that goes on (§5.1, §5.2). */
 	if (name.len == had || !is_token(name))
@@ -169,7 +140,7 @@ static enum code take_header(struct span line, struct http1_request *out,
 		seen->host = true;
 		out->host = value;
 	} else if (text_is(name, "connection")) {
-		take_connection(value, out);
+		out->keep = out->keep && !field_lists(value, "close");
 	} else if (text_is(name, "expect")) {
 		out->expects = text_is(value, "100-continue");
 	} else if (text_is(name, "content-type")) {

@@ -7,7 +7,7 @@
 #include <event2/buffer.h>
 
 #include "base/limits.h"
-#include "http/server/chunked.h"
+#include "http/message/chunked.h"
 #include "http/server/internal.h"
 
 #define LINGER_S 2

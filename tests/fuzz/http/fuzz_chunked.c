@@ -1,6 +1,6 @@
 /* A chunked body is within its limit, and the same at once as byte by byte. */
 #include "../fuzz.h"
-#include "http/server/chunked.h"
+#include "http/message/chunked.h"
 
 #define MAX 1000
 

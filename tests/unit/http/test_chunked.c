@@ -1,6 +1,6 @@
 /* test_chunked.c -- Chunked bodies, however they are cut. */
 #include "../test.h"
-#include "http/server/chunked.h"
+#include "http/message/chunked.h"
 
 #define MAX 300
 #define DRAWS 2000

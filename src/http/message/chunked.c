@@ -1,5 +1,5 @@
 /* chunked.c -- See chunked.h. */
-#include "http/server/chunked.h"
+#include "http/message/chunked.h"
 
 #include "base/text.h"
 
