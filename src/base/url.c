@@ -115,10 +115,54 @@ static void add_base(struct buf *out, const struct url *base, struct span rest)
 	}
 }
 
+/* RFC 3986 §5.2.4, in place, of a path that is empty or begins with a slash.
+ * Returns its new length. */
+static size_t remove_dots(uint8_t *path, size_t len)
+{
+	struct span rest = span_of(path, len);
+	size_t kept = 0;
+
+	while (take(&rest, "/")) {
+		struct span name = before(rest, '/');
+		bool up = span_eq_str(name, "..");
+
+		rest = span_of(rest.p + name.len, rest.len - name.len);
+		while (up && kept > 0 && path[--kept] != '/')
+			continue;
+		if (up || span_eq_str(name, ".")) {
+			if (rest.len > 0)
+				continue;
+			name.len = 0;
+		}
+		path[kept++] = '/';
+		memmove(path + kept, name.p, name.len);
+		kept += name.len;
+	}
+	return kept;
+}
+
+/* Drops the dot segments and an empty port (§6.2.3) of the URL at `from`. */
+static void normalize(struct buf *out, size_t from)
+{
+	struct span url = span_of(out->p + from, out->len - from);
+	struct span rest = before(url, '?');
+	size_t query = from + rest.len, path, end;
+
+	if (!take(&rest, "http://") && !take(&rest, "https://"))
+		return;
+	path = query - rest.len + before(rest, '/').len;
+	end = path + remove_dots(out->p + path, query - path);
+	memmove(out->p + end, out->p + query, out->len - query);
+	out->len -= query - end;
+	if (out->p[path - 1] == ':')
+		memmove(out->p + path - 1, out->p + path, out->len-- - path);
+}
+
 void url_resolve(struct buf *out, const struct url *base, struct span reference)
 {
 	struct span all = before(reference, '#'), rest = all;
 	size_t scheme = take_all(&rest, LETTERS DIGITS "+-.").len;
+	size_t from = out->len;
 
 	if (scheme == 0 || !take(&rest, ":")) {
 		scheme = 0;
@@ -135,6 +179,8 @@ void url_resolve(struct buf *out, const struct url *base, struct span reference)
 		else
 			buf_printf(out, "%%%02X", c);
 	}
+	if (base != NULL && !out->failed)
+		normalize(out, from);
 }
 
 void url_query_add(struct buf *out, const char *name, struct span value)

@@ -26,10 +26,10 @@ enum code url_parse_target(
     struct span text, struct url *out, struct err *e) MUST_CHECK;
 
 /* Appends the URL that `reference` means, as a certificate or a Location header
- * has it: relative to `base` unless that is NULL (RFC 3986 §5.2, but dot
- * segments stay), with its scheme in lower case, without its fragment, and with
- * spaces and other bytes that are not printable ASCII percent-encoded.  Check
- * the buffer afterward. */
+ * has it: with its scheme in lower case, without its fragment, and with spaces
+ * and other bytes that are not printable ASCII percent-encoded.  Unless `base`
+ * is NULL, it is relative to that and loses its dot segments (RFC 3986 §5.2).
+ * Check the buffer afterward. */
 void url_resolve(
     struct buf *out, const struct url *base, struct span reference);
 

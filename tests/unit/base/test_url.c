@@ -62,6 +62,65 @@ TEST(a_query_value_keeps_only_unreserved_characters)
 	    buf_span(&query), "&v=aZ9-._~%20%26%3D%2B%2F%25%00%FF"));
 }
 
+/* The base and most rows are those of RFC 3986 §5.4. */
+TEST(a_redirect_loses_its_dot_segments)
+{
+	static const char *const rows[][2] = {{"./g", "http://a/b/c/g"},
+	    {".", "http://a/b/c/"}, {"./", "http://a/b/c/"},
+	    {"..", "http://a/b/"}, {"../g", "http://a/b/g"},
+	    {"../..", "http://a/"}, {"../../../../g", "http://a/g"},
+	    {"/./g", "http://a/g"}, {"/../g", "http://a/g"},
+	    {"g.", "http://a/b/c/g."}, {"..g", "http://a/b/c/..g"},
+	    {"./../g", "http://a/b/g"}, {"./g/.", "http://a/b/c/g/"},
+	    {"g;x=1/../y", "http://a/b/c/y"}, {"//g", "http://g"},
+	    {"g?y/../x", "http://a/b/c/g?y/../x"}, {"?y", "http://a/b/c/d;p?y"},
+	    {"g#s/../x", "http://a/b/c/g"}, {"#s", "http://a/b/c/d;p?q"},
+	    {"g:h", "g:h"}, {"..?y", "http://a/b/?y"},
+	    {"g//../h", "http://a/b/c/g/h"}, {"//g/../h", "http://g/h"},
+	    {"https://g?/../h", "https://g?/../h"}, {"//g:/h", "http://g/h"},
+	    {"https://g/h/../i", "https://g/i"}};
+	struct url base;
+
+	MUST(url_parse(span_str("http://a/b/c/d;p?q"), &base, &err));
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		FREED struct buf out = {0};
+
+		url_resolve(&out, &base, span_str(rows[i][0]));
+		if (!span_eq_str(buf_span(&out), rows[i][1]))
+			fail_msg("%s is not %s", rows[i][0], rows[i][1]);
+	}
+}
+
+TEST(no_relative_path_leaves_the_host_or_keeps_a_dot_segment)
+{
+	static const char *const parts[] = {"/", "/.", "/..", "/x", "."};
+	unsigned short seed[3] = {39, 86, 5};
+	struct url base;
+
+	MUST(url_parse(span_str("http://a/b/c"), &base, &err));
+	for (int i = 0; i < 5000; i++) {
+		FREED struct buf reference = {0}, out = {0};
+
+		buf_add_str(&reference, ".");
+		for (long n = nrand48(seed) % 10; n > 0; n--)
+			buf_add_str(&reference, parts[nrand48(seed) % 5]);
+		url_resolve(&out, &base, buf_span(&reference));
+		buf_add(&out, "/", 2);
+		assert_memory_equal(out.p, "http://a/", 9);
+		assert_null(strstr((char *)out.p, "/./"));
+		assert_null(strstr((char *)out.p, "/../"));
+	}
+}
+
+/* The check of a URL's spelling compares it with this. */
+TEST(a_url_without_a_base_keeps_its_path)
+{
+	FREED struct buf out = {0};
+
+	url_resolve(&out, NULL, span_str("http://a/b/../c"));
+	assert_true(span_eq_str(buf_span(&out), "http://a/b/../c"));
+}
+
 TEST(a_reference_is_resolved_and_made_printable)
 {
 	static const char *const rows[][2] = {{"HTTPS://b/c", "https://b/c"},
