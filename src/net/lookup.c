@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "base/network.h"
@@ -166,27 +165,79 @@ static void take_family(struct query *q, const struct addrinfo *a, int family)
 		q->good = found;
 }
 
+/* By AI_ADDRCONFIG, which asks no name server about an address. */
+static bool has_interface(int family)
+{
+	const struct addrinfo hints = {
+	    .ai_family = family, .ai_flags = AI_NUMERICHOST | AI_ADDRCONFIG};
+	struct addrinfo *a;
+
+	if (getaddrinfo(
+		family == AF_INET ? "0.0.0.0" : "::", NULL, &hints, &a) != 0)
+		return false;
+	freeaddrinfo(a);
+	return true;
+}
+
+static bool is_loopback(const struct addrinfo *a)
+{
+	struct network n;
+
+	return network_parse(&n,
+		   a->ai_family == AF_INET ? "127.0.0.0/8" : "::1",
+		   NULL) == E_OK &&
+	       network_has(&n, a->ai_addr);
+}
+
+/* Does what AI_ADDRCONFIG would, but spares loopback, which needs no other
+ * interface.  A hidden address gets AF_UNSPEC.  Returns the first that is left,
+ * or NULL. */
+static const struct addrinfo *hide_unreachable(struct addrinfo *list)
+{
+	bool ipv4 = has_interface(AF_INET), ipv6 = has_interface(AF_INET6);
+	const struct addrinfo *first = NULL;
+
+	for (struct addrinfo *a = list; a != NULL; a = a->ai_next)
+		if (ipv4 != ipv6 && ipv4 != (a->ai_family == AF_INET) &&
+		    !is_loopback(a))
+			a->ai_family = AF_UNSPEC;
+		else if (first == NULL)
+			first = a;
+	return first;
+}
+
+/* On success *usable is a part of *list, which is the caller's if not NULL. */
+static int resolve(const char *host, int family, struct addrinfo **list,
+    const struct addrinfo **usable)
+{
+	const struct addrinfo hints = {.ai_family = family,
+	    .ai_socktype = SOCK_STREAM,
+	    .ai_flags = family == AF_UNSPEC ? 0 : AI_ADDRCONFIG};
+	int rc;
+
+	if (family != AF_UNSPEC)
+		platform_resolver_hurry();
+	if ((rc = getaddrinfo(host, NULL, &hints, list)) != 0)
+		return rc;
+	*usable = family == AF_UNSPEC ? hide_unreachable(*list) : *list;
+	return *usable != NULL ? 0 : EAI_ADDRFAMILY;
+}
+
 static void *ask(void *arg)
 {
 	struct query *q = arg, *all = q->name->queries;
-	/* AI_ADDRCONFIG does not count loopback addresses. */
-	bool local = strcasecmp(q->name->host, "localhost") == 0;
-	const struct addrinfo hints = {.ai_family = families[q - all],
-	    .ai_socktype = SOCK_STREAM,
-	    .ai_flags = local ? 0 : AI_ADDRCONFIG};
+	const struct addrinfo *usable = NULL;
 	struct addrinfo *list = NULL;
-	int rc;
+	int rc = resolve(q->name->host, families[q - all], &list, &usable);
 
-	if (q != &all[BOTH])
-		platform_resolver_hurry();
-	rc = getaddrinfo(q->name->host, NULL, &hints, &list);
 	table_lock();
 	if (rc == 0) {
-		take(&q->good, list);
+		take(&q->good, usable);
 		for (int i = 0; q == &all[BOTH] && i < BOTH; i++)
-			take_family(&all[i], list, families[i]);
-		freeaddrinfo(list);
+			take_family(&all[i], usable, families[i]);
 	}
+	if (list != NULL)
+		freeaddrinfo(list);
 	q->rc = rc;
 	q->ended = ++sequence;
 	q->running = false;

@@ -13,6 +13,8 @@
 static atomic_int for_both, for_ipv4, for_ipv6; /* getaddrinfo's results */
 static atomic_uint delay_ms;
 static atomic_bool only_ipv6;
+static atomic_int lacking; /* the family that no interface has, or 0 */
+static const char *_Atomic in_hosts; /* the address of "tunnel" */
 
 typedef int resolver(const char *name, const char *port,
     const struct addrinfo *hints, struct addrinfo **out);
@@ -23,9 +25,17 @@ int __wrap_getaddrinfo(const char *name, const char *port,
 {
 	int rc = for_both;
 
-	if (strcmp(name, "localhost") == 0 &&
+	if (hints->ai_flags == (AI_NUMERICHOST | AI_ADDRCONFIG))
+		return hints->ai_family == lacking
+			   ? EAI_NONAME
+			   : __real_getaddrinfo(
+				 name, port, &(struct addrinfo){0}, out);
+	if ((strcmp(name, "localhost") == 0 || strcmp(name, "tunnel") == 0) &&
 	    (hints->ai_flags & AI_ADDRCONFIG) != 0)
 		return EAI_ADDRFAMILY;
+	if (strcmp(name, "tunnel") == 0)
+		return __real_getaddrinfo(
+		    in_hosts, port, &(struct addrinfo){0}, out);
 	if (hints->ai_family != AF_UNSPEC)
 		rc = hints->ai_family == AF_INET ? for_ipv4 : for_ipv6;
 	usleep(delay_ms * 1000);
@@ -90,6 +100,29 @@ TEST(localhost_does_not_depend_on_other_interfaces)
 
 	for_both = 0;
 	MUST(lookup(&at, "localhost", WAIT_MS, &err));
+}
+
+TEST(only_loopback_needs_no_interface_of_its_family)
+{
+	static const struct {
+		int lacking;
+		const char *address;
+		enum code code;
+	} rows[] = {{AF_INET, "127.0.0.1", E_OK}, {AF_INET, "127.0.1.1", E_OK},
+	    {AF_INET6, "::1", E_OK}, {AF_INET, "2001:db8::1", E_OK},
+	    {AF_INET, "192.0.2.1", E_NOTFOUND},
+	    {AF_INET6, "2001:db8::1", E_NOTFOUND}};
+	struct addresses at;
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		lacking = rows[i].lacking;
+		in_hosts = rows[i].address;
+		assert_int_equal(
+		    lookup(&at, "tunnel", WAIT_MS, &err), rows[i].code);
+		if (rows[i].code == E_OK)
+			assert_string_equal(at.text[0], rows[i].address);
+	}
+	lacking = 0;
 }
 
 TEST(an_answer_that_is_always_late_serves_the_next_call)
