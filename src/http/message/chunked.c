@@ -3,9 +3,10 @@
 
 #include "base/text.h"
 
-static enum code malformed(struct err *e)
+static enum code malformed(const struct chunked *c, struct err *e)
 {
-	return err_set(e, E_INVAL, "the chunked request body is malformed");
+	return err_set(e, E_INVAL, "the chunked %s body is malformed",
+	    c->lenient ? "response" : "request");
 }
 
 static enum code end_line(struct chunked *c, struct err *e)
@@ -18,8 +19,10 @@ static enum code end_line(struct chunked *c, struct err *e)
 		c->stage = is_empty ? CHUNKED_DONE : CHUNKED_TRAILER;
 		return E_OK;
 	}
+	if (c->lenient && is_empty && c->stage == CHUNKED_SIZE)
+		return E_OK;
 	if (is_empty != (c->stage == CHUNKED_DATA_END))
-		return malformed(e);
+		return malformed(c, e);
 	c->stage = is_empty      ? CHUNKED_SIZE
 		   : c->size > 0 ? CHUNKED_DATA
 				 : CHUNKED_TRAILER;
@@ -30,15 +33,20 @@ static enum code end_line(struct chunked *c, struct err *e)
 static enum code take_size(
     struct chunked *c, uint8_t b, size_t room, struct err *e)
 {
+	bool blank = c->lenient && (b == ' ' || b == '\t');
 	uint8_t digit;
 
-	if (b == ';' && c->line > 1) {
+	if (blank && c->line == 1) {
+		c->line = 0;
+		return E_OK;
+	}
+	if ((b == ';' || blank) && c->line > 1) {
 		c->stage = CHUNKED_EXTENSION;
 		return E_OK;
 	}
 	if (hex_decode(&digit, 1, (const char[]){'0', (char)b, '\0'}, NULL) !=
 	    E_OK)
-		return malformed(e);
+		return malformed(c, e);
 	c->size = c->size * 16 + digit;
 	return c->size <= room
 		   ? E_OK
@@ -49,18 +57,20 @@ static enum code take_size(
 static enum code take_framing(
     struct chunked *c, uint8_t b, size_t body_len, struct err *e)
 {
-	if (++c->framing >
-	    CHUNKED_FRAMING_MAX + CHUNKED_FRAMING_EACH * body_len)
+	size_t most =
+	    c->lenient ? CHUNKED_FRAMING_LENIENT : CHUNKED_FRAMING_MAX;
+
+	if (++c->framing > most + CHUNKED_FRAMING_EACH * body_len)
 		return err_set(e, E_INVAL,
 		    "the chunk extensions or trailers are too long");
-	if (c->after_cr)
-		return b == '\n' ? end_line(c, e) : malformed(e);
+	if (c->after_cr || (c->lenient && b == '\n'))
+		return b == '\n' ? end_line(c, e) : malformed(c, e);
 	if (b == '\r') {
 		c->after_cr = true;
 		return E_OK;
 	}
 	if ((b < ' ' && b != '\t') || b == 0x7f || c->stage == CHUNKED_DATA_END)
-		return malformed(e);
+		return malformed(c, e);
 	c->line++;
 	return c->stage == CHUNKED_SIZE ? take_size(c, b, c->max - body_len, e)
 					: E_OK;

@@ -1,6 +1,6 @@
-/* chunked.h -- Decodes a chunked request body (RFC 9112 §7.1) as it arrives.
- * Pure.  Lines must end in CRLF, because a proxy in front of us might take a
- * bare LF differently.  Extensions and trailers are skipped. */
+/* chunked.h -- Decodes a chunked body (RFC 9112 §7.1) as it arrives.  Pure.
+ * In a request, lines must end in CRLF, because a proxy in front of us might
+ * take a bare LF differently.  Extensions and trailers are skipped. */
 #ifndef QUORATE_HTTP_CHUNKED_H
 #define QUORATE_HTTP_CHUNKED_H
 
@@ -10,6 +10,7 @@
  * byte of the body, which is enough for chunks of one byte. */
 #define CHUNKED_FRAMING_MAX 4096
 #define CHUNKED_FRAMING_EACH 8
+#define CHUNKED_FRAMING_LENIENT 65536 /* in place of CHUNKED_FRAMING_MAX */
 
 enum chunked_stage {
 	CHUNKED_SIZE,
@@ -20,9 +21,12 @@ enum chunked_stage {
 	CHUNKED_DONE
 };
 
-/* All but `max` is zero at first. */
+/* All but `max` and `lenient` is zero at first. */
 struct chunked {
 	size_t max; /* bytes of the body */
+	/* For a response: a bare LF ends a line, empty lines between chunks are
+	 * skipped, and blanks may surround a size. */
+	bool lenient;
 	enum chunked_stage stage;
 	size_t size;    /* of this chunk; in CHUNKED_DATA, what is left of it */
 	size_t line;    /* bytes of this line so far */
