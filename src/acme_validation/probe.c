@@ -17,6 +17,7 @@
 #include "base/sha256.h"
 #include "base/text.h"
 #include "base/url.h"
+#include "http/message/request.h"
 #include "net/race.h"
 
 #define CONNECT_MS 2000
@@ -25,6 +26,7 @@
 #define TALK_MS 4000
 #define RECORDS_MAX 64
 #define ANSWER_MAX 8192
+#define BODY_MAX (1 << 24) /* as announced; only its beginning is read */
 #define HANDSHAKE_MAX 65536
 #define REDIRECTS_MAX 3
 #define REDIRECTS_MS 5000 /* then none is followed any more */
@@ -291,53 +293,29 @@ static bool line_ends(struct span s)
 	return true;
 }
 
-/* Its value, if the line is that header; name has its colon. */
-static bool is_header(struct span line, const char *name, struct span *value)
-{
-	size_t len = strlen(name);
-
-	if (line.len <= len || !text_is(span_of(line.p, len), name))
-		return false;
-	*value = span_of(line.p + len, line.len - len);
-	while (span_skip(value, " "))
-		continue;
-	while (value->len > 0 && value->p[value->len - 1] <= ' ')
-		value->len--;
-	return true;
-}
-
-/* The body is one line, which may come as one chunk. */
+/* Only the body's first line counts, so its end is not waited for. */
 enum code probe_http_judge(
-    struct span answer, const char *text, struct span *elsewhere, struct err *e)
+    struct response *r, struct span more, const char *text, struct err *e)
 {
-	bool chunked = false;
-	struct span line, ignored;
-	uint64_t status;
+	struct span body;
+	struct err why;
+	enum code rc;
 
-	if (!span_line(&answer, &line))
-		return E_STALE;
-	if (!span_skip(&line, "HTTP/1.") || line.len < 5 ||
-	    !decimal_read(span_of(line.p + 2, 3), &status))
-		return err_set(e, E_DENIED, "the answer is not HTTP");
-	do {
-		if (!span_line(&answer, &line))
-			return E_STALE;
-		if (status / 100 == 3 &&
-		    is_header(line, "location:", elsewhere))
-			return E_EXISTS;
-		chunked =
-		    chunked || is_header(line, "transfer-encoding:", &ignored);
-	} while (line.len > 1);
-	if (status != 200)
+	r->body_max = BODY_MAX;
+	rc = response_feed(r, &more, &why);
+	body = buf_span(&r->body);
+	if (response_has_head(r) && response_redirect(r).len > 0)
+		return E_EXISTS;
+	if (response_has_head(r) && r->status != 200)
 		return err_set(
-		    e, E_DENIED, "the answer has status %u", (unsigned)status);
-	if ((chunked && !span_line(&answer, &line)) ||
-	    answer.len < strlen(text))
+		    e, E_DENIED, "the answer has status %d", r->status);
+	if (span_skip(&body, text) && line_ends(body))
+		return E_OK;
+	if (rc != E_OK)
+		return err_set(e, E_DENIED, "%s", why.text);
+	if (r->body.len < strlen(text) && r->stage != RESPONSE_DONE)
 		return E_STALE;
-	return span_skip(&answer, text) && line_ends(answer)
-		   ? E_OK
-		   : err_set(e, E_DENIED,
-			 "the answer is not the key authorization");
+	return err_set(e, E_DENIED, "the answer is not the key authorization");
 }
 
 struct target {
@@ -345,30 +323,61 @@ struct target {
 	char host[256], path[URL_MAX + 1];
 };
 
+/* The host as a URL has it; out is returned. */
+static const char *host_of(const struct target *t, char out[260])
+{
+	snprintf(out, 260, strchr(t->host, ':') != NULL ? "[%s]" : "%s", t->host);
+	return out;
+}
+
+static uint16_t port_of(const struct probe_config *c, bool tls)
+{
+	return tls ? c->tls_port : c->http_port;
+}
+
 /* The name's owner chooses it, and a node sits inside a network: so only to
  * other challenges, which is no more than the name's address gave. */
+static bool move(
+    const struct probe_config *c, const struct url *u, struct target *t)
+{
+	struct span path = u->path;
+	uint8_t octets[16];
+	char host[260];
+	bool same = text_is(u->host, host_of(t, host));
+	bool named =
+	    u->host.p[0] != '[' && address_octets(u->host, octets).len == 0;
+
+	if (u->port != port_of(c, u->tls) ||
+	    !(named || (same && u->tls == t->tls)))
+		return false;
+	t->tls = u->tls;
+	t->foreign |= !same;
+	if (named)
+		span_copy(t->host, sizeof(t->host), u->host);
+	return span_copy(t->path, sizeof(t->path), path) &&
+	       span_skip(&path, CHALLENGES) &&
+	       (!t->foreign || strpbrk(t->path, "?;") == NULL) &&
+	       strpbrk(t->path + strlen(CHALLENGES), "./\\%") == NULL;
+}
+
+/* The guard judges the resolved URL, which is what the next request has. */
 static bool follow(
     const struct probe_config *c, struct span to, struct target *t)
 {
-	struct url u;
-	uint8_t octets[16];
+	char host[260], authority[270];
+	struct url base = {.tls = t->tls, .path = span_str(t->path)}, u;
+	struct buf next = {0};
+	bool ok;
 
-	if (url_parse(to, &u, NULL) != E_OK) {
-		u.path = to;
-	} else {
-		t->tls = u.tls;
-		if (u.port != (u.tls ? c->tls_port : c->http_port) ||
-		    u.host.p[0] == '[' ||
-		    address_octets(u.host, octets).len > 0)
-			return false;
-		t->foreign |= !text_is(u.host, t->host);
-		span_copy(t->host, sizeof(t->host), u.host);
-	}
-	return text_is_word(u.path) &&
-	       span_copy(t->path, sizeof(t->path), u.path) &&
-	       span_skip(&u.path, CHALLENGES) &&
-	       (!t->foreign || strpbrk(t->path, "?;") == NULL) &&
-	       strpbrk(t->path + strlen(CHALLENGES), "./\\%") == NULL;
+	snprintf(authority, sizeof(authority), "%s:%u", host_of(t, host),
+	    port_of(c, t->tls));
+	base.authority = span_str(authority);
+	url_resolve(&next, &base, to);
+	ok = !next.failed &&
+	     url_parse_target(buf_span(&next), &u, NULL) == E_OK &&
+	     move(c, &u, t);
+	buf_free(&next);
+	return ok;
 }
 
 /* Bytes; 0: no more come. */
@@ -389,15 +398,20 @@ static size_t hear(
 
 static bool ask(int fd, SSL *ssl, const struct target *t)
 {
-	bool v6 = strchr(t->host, ':') != NULL;
-	char text[sizeof(*t) + 100];
-	int len = snprintf(text, sizeof(text),
-	    "GET %s HTTP/1.1\r\nHost: %s%s%s\r\nUser-Agent: "
-	    "quorate\r\nConnection: close\r\n\r\n",
-	    t->path, v6 ? "[" : "", t->host, v6 ? "]" : "");
+	char host[260];
+	const struct request_head head = {.method = "GET",
+	    .target = t->path,
+	    .host = host_of(t, host),
+	    .agent = "quorate",
+	    .last = true};
+	struct buf text = {0};
+	bool ok = request_write(&text, &head, NULL) == E_OK;
+	int len = (int)text.len;
 
-	return t->tls ? ssl != NULL && SSL_write(ssl, text, len) == len
-		      : write(fd, text, (size_t)len) == len;
+	ok = ok && (t->tls ? ssl != NULL && SSL_write(ssl, text.p, len) == len
+			   : write(fd, text.p, text.len) == len);
+	buf_free(&text);
+	return ok;
 }
 
 /* Takes fd.  E_EXISTS: t is the next one.  E_TIMEOUT: the server said nothing. */
@@ -405,7 +419,7 @@ static enum code fetch_on(int fd, const struct probe_config *c,
     struct target *t, const char *text, struct err *e)
 {
 	uint64_t until_ms = clock_mono_ms() + TALK_MS;
-	struct span elsewhere = SPAN_EMPTY;
+	struct response r = {0};
 	uint8_t answer[ANSWER_MAX];
 	enum code rc = E_STALE;
 	size_t len = 0, got;
@@ -414,18 +428,19 @@ static enum code fetch_on(int fd, const struct probe_config *c,
 	ssl = t->tls ? shake_hands(fd, t->host, SPAN_EMPTY, until_ms) : NULL;
 	if (ask(fd, ssl, t))
 		while (rc == E_STALE &&
-		       (got = hear(fd, ssl, answer + len, sizeof(answer) - len,
-			    until_ms)) > 0) {
+		       (got = hear(
+			    fd, ssl, answer, sizeof(answer), until_ms)) > 0) {
 			len += got;
 			rc = probe_http_judge(
-			    span_of(answer, len), text, &elsewhere, e);
+			    &r, span_of(answer, got), text, e);
 		}
 	hang_up(fd, ssl);
-	if (rc == E_EXISTS && !follow(c, elsewhere, t))
-		return err_set(e, E_UNAVAILABLE,
+	if (rc == E_EXISTS && !follow(c, response_redirect(&r), t))
+		rc = err_set(e, E_UNAVAILABLE,
 		    "a redirect must lead to a host name's " CHALLENGES
 		    ", on port %u or %u",
 		    c->http_port, c->tls_port);
+	response_free(&r);
 	if (rc != E_STALE)
 		return rc;
 	err_set(e, len == 0 ? E_UNAVAILABLE : E_DENIED,
@@ -437,9 +452,7 @@ static enum code fetch_on(int fd, const struct probe_config *c,
 static enum code fetch(const struct probe_config *c, struct target *t,
     const char *text, struct err *e)
 {
-	struct way w = {.c = c,
-	    .host = t->host,
-	    .port = t->tls ? c->tls_port : c->http_port};
+	struct way w = {.c = c, .host = t->host, .port = port_of(c, t->tls)};
 	enum code rc = E_TIMEOUT;
 	int fd;
 

@@ -6,7 +6,7 @@
 #ifndef QUORATE_HTTP_PROBE_H
 #define QUORATE_HTTP_PROBE_H
 
-#include "base/buf.h"
+#include "http/message/response.h"
 
 struct probe_config {
 	char resolver[16]; /* IPv4; "": those of resolv.conf */
@@ -23,10 +23,10 @@ probe_fn probe_http; /* RFC 8555 §8.3 */
 probe_fn probe_dns;  /* §8.4 */
 probe_fn probe_alpn; /* RFC 8737 */
 
-/* Is what has come so far an answer with that body?  Pure.  E_STALE: not yet;
- * E_EXISTS: it is *elsewhere, which borrows from answer. */
-enum code probe_http_judge(struct span answer, const char *text,
-    struct span *elsewhere, struct err *e) MUST_CHECK;
+/* Feeds r, which is zero at first, with more of an answer.  Has it that body?
+ * Pure.  E_STALE: not yet; E_EXISTS: it is at response_redirect(r). */
+enum code probe_http_judge(struct response *r, struct span more,
+    const char *text, struct err *e) MUST_CHECK;
 
 /* True if no challenge may be validated at that address.  A name's owner
  * chooses it, so loopback, link-local and cloud metadata addresses are refused,

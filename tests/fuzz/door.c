@@ -77,7 +77,11 @@ WRAP(bool, jws_has_mac, const struct jws *j, struct span key)
 WRAP(enum code, probe_http, const struct probe_config *c, const char *host,
     const char *text, struct err *e)
 {
-	return probe_http_judge(whole, "proof", &(struct span){0}, e);
+	struct response r = {0};
+	enum code rc = probe_http_judge(&r, whole, "proof", e);
+
+	response_free(&r);
+	return rc;
 }
 
 WRAP(enum code, probe_dns, const struct probe_config *c, const char *host,
