@@ -1,4 +1,4 @@
-/* attempt.c -- one request to one server: HTTP/1.1 by libevent, or gRPC's
+/* attempt.c -- one request to one server: HTTP/1.1, or gRPC's
  * HTTP/2.  The thread waits here, in an event loop of the client's own.
  *
  * Nothing of a request leaves before the handshake is done: what fails earlier
@@ -6,23 +6,16 @@
 #include "ca/model/share.h"
 #include "client/client_internal.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
-#include <unistd.h>
 
-#include <event2/buffer.h>
-#include <event2/bufferevent_ssl.h>
 #include <event2/event.h>
-#include <event2/http.h>
-#include <openssl/err.h>
 
 #include "base/clock.h"
 #include "base/limits.h"
-#include "http/client/h1_socket.h"
+#include "base/text.h"
+#include "http/client/h1_client.h"
 #include "http/client/h2_client.h"
 #include "http/client/outbound.h"
 #include "pki/far_key.h"
@@ -82,8 +75,9 @@ static void on_late(evutil_socket_t fd, short what, void *arg)
 		x->late = x->over = true;
 }
 
-static void on_shaken(struct exchange *x)
+static void on_shaken(void *arg)
 {
+	struct exchange *x = arg;
 	uint64_t now = clock_mono_ms();
 
 	allow_for_key(x);
@@ -160,12 +154,6 @@ static int take_socket(struct exchange *x)
 	return fd;
 }
 
-static bool take_body(struct attempt *a, const void *p, size_t len)
-{
-	return a->answer.len + len <= CLIENT_BODY_MAX &&
-	       buf_add(&a->answer, p, len);
-}
-
 /* ---- HTTP/2 ---- */
 
 static void on_header(void *arg, struct span name, struct span value)
@@ -182,7 +170,8 @@ static bool on_some(void *arg, struct span bytes)
 {
 	struct exchange *x = arg;
 
-	return take_body(x->a, bytes.p, bytes.len);
+	return x->a->answer.len + bytes.len <= CLIENT_BODY_MAX &&
+	       buf_add_span(&x->a->answer, bytes);
 }
 
 static void on_done(void *arg, bool whole)
@@ -234,90 +223,31 @@ static enum verdict run_h2(
 
 /* ---- HTTP/1.1 ---- */
 
-static void on_tls(const SSL *ssl, int where, int ret)
-{
-	struct exchange *x = SSL_get_app_data(ssl);
-
-	(void)ret;
-	if ((where & SSL_CB_HANDSHAKE_DONE) != 0 && x != NULL && !x->shaken)
-		on_shaken(x);
-}
-
-/* libevent says what went wrong by an answer without a status, or by none. */
-static void on_answer(struct evhttp_request *r, void *arg)
+static void on_answer(void *arg, const char *why)
 {
 	struct exchange *x = arg;
-	struct evbuffer *body;
-	const char *location, *age, *type;
-	size_t len;
 
 	x->over = true;
-	if (r == NULL || evhttp_request_get_response_code(r) == 0)
-		return;
-	x->a->status = evhttp_request_get_response_code(r);
-	/* libevent would take the final one for the next request's. */
-	if (x->a->status < 200) {
-		snprintf(x->why, sizeof(x->why),
-		    "an interim response (HTTP %d) is not supported",
-		    x->a->status);
-		return;
-	}
-	location =
-	    evhttp_find_header(evhttp_request_get_input_headers(r), "Location");
-	buf_clear(&x->a->location);
-	if (location != NULL)
-		buf_add_str(&x->a->location, location);
-	age = evhttp_find_header(
-	    evhttp_request_get_input_headers(r), "Quorate-State-Age-Ms");
-	x->a->age_ms = age != NULL ? strtoull(age, NULL, 10) : 0;
-	type = evhttp_find_header(
-	    evhttp_request_get_input_headers(r), "Content-Type");
-	x->html = type != NULL && strncasecmp(type, "text/html", 9) == 0;
-	body = evhttp_request_get_input_buffer(r);
-	len = evbuffer_get_length(body);
-	x->whole = take_body(x->a, evbuffer_pullup(body, -1), len);
+	x->whole = why == NULL;
+	if (why != NULL)
+		snprintf(x->why, sizeof(x->why), "%s", why);
 }
 
-static void on_fault(enum evhttp_request_error fault, void *arg)
+/* Takes the body out of r. */
+static void take_response(struct exchange *x, struct response *r)
 {
-	struct exchange *x = arg;
+	struct span type = response_header(r, "content-type");
+	struct attempt *a = x->a;
 
-	if (fault == EVREQ_HTTP_DATA_TOO_LONG)
-		snprintf(x->why, sizeof(x->why),
-		    "the response is malformed, or too long: the limit is %zu "
-		    "bytes",
-		    x->c->body_max);
-}
-
-static bool add_headers(
-    struct evhttp_request *r, const struct server *s, const struct attempt *a)
-{
-	struct evkeyvalq *to = evhttp_request_get_output_headers(r);
-
-	return evhttp_add_header(to, "Host", s->name) == 0 &&
-	       (!a->uncached ||
-		   evhttp_add_header(to, "Cache-Control", "no-cache") == 0) &&
-	       evhttp_add_header(
-		   to, "User-Agent", "quorate/" QUORATE_VERSION) == 0 &&
-	       (a->type == NULL ||
-		   evhttp_add_header(to, "Content-Type", a->type) == 0) &&
-	       (a->authorization == NULL ||
-		   evhttp_add_header(to, "Authorization", a->authorization) ==
-		       0) &&
-	       evbuffer_add(evhttp_request_get_output_buffer(r), a->body.p,
-		   a->body.len) == 0;
-}
-
-/* Without a tunnel, a proxy gets the absolute form (RFC 9112 §3.2.2). */
-static bool address_proxy(struct evhttp_request *r, struct buf *target,
-    const struct server *s, const struct line *l)
-{
-	if (l->ssl != NULL || l->via.setting == NULL)
-		return true;
-	return buf_printf(target, "http://%s", s->name) &&
-	       (l->via.authorization[0] == '\0' ||
-		   evhttp_add_header(evhttp_request_get_output_headers(r),
-		       "Proxy-Authorization", l->via.authorization) == 0);
+	a->status = r->status;
+	buf_free(&a->answer);
+	a->answer = r->body;
+	buf_init(&r->body);
+	buf_clear(&a->location);
+	buf_add_span(&a->location, response_redirect(r));
+	if (!decimal_read(response_header(r, "quorate-state-age-ms"), &a->age_ms))
+		a->age_ms = 0;
+	x->html = type.len >= 9 && text_is(span_of(type.p, 9), "text/html");
 }
 
 static bool is_post(const struct attempt *a)
@@ -325,56 +255,25 @@ static bool is_post(const struct attempt *a)
 	return strcmp(a->method, "POST") == 0;
 }
 
-/* Sends it.  False: memory is short. */
-static bool send_http1(
-    struct exchange *x, const struct server *s, const struct line *l)
+/* Without a tunnel, the proxy itself reads the request. */
+static bool is_forwarded(const struct exchange *x, const struct line *l)
 {
-	struct evhttp_request *r = evhttp_request_new(on_answer, x);
-	struct buf target = {0};
-	bool ok;
-
-	if (r == NULL)
-		return false;
-	evhttp_request_set_error_cb(r, on_fault);
-	ok = add_headers(r, s, x->a) && address_proxy(r, &target, s, l) &&
-	     buf_add(&target, x->a->path, strlen(x->a->path) + 1);
-	if (ok) /* r is its own, also after a failure */
-		ok = evhttp_make_request(l->http, r,
-			 is_post(x->a) ? EVHTTP_REQ_POST : EVHTTP_REQ_GET,
-			 (const char *)target.p) == 0;
-	else
-		evhttp_request_free(r);
-	buf_free(&target);
-	return ok;
+	return x->c->plain && l->via.setting != NULL;
 }
 
-static struct evhttp_connection *connect_http1(
-    struct exchange *x, const struct server *s, SSL **ssl, struct err *e)
+static struct request_head head_of(
+    const struct exchange *x, const struct server *s, const struct line *l)
 {
-	const struct dial d = dial_of(x, s);
-	struct evhttp_connection *to;
-	struct bufferevent *bev = NULL;
-
-	if (x->c->plain)
-		on_shaken(x);
-	else if (dial_new(&bev, ssl, &d, e) == E_OK)
-		SSL_set_info_callback(*ssl, on_tls);
-	else
-		return NULL;
-	/* Some servers end a body by closing, without TLS's close_notify. */
-	if (x->c->foreign && *ssl != NULL)
-		SSL_set_options(*ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
-	to = h1_socket_new(x->c->base, bev);
-	if (to == NULL) {
-		err_nomem(e);
-		return NULL;
-	}
-	evhttp_connection_set_max_body_size(to, (ev_ssize_t)x->c->body_max);
-	evhttp_connection_set_max_headers_size(to, LIMIT_HTTP_HEAD);
-	/* Neither bounds the line with a chunk's size. */
-	if (x->c->foreign)
-		h1_socket_limit(to, x->c->body_max + LIMIT_HTTP_HEAD);
-	return to;
+	return (struct request_head){.method = x->a->method,
+	    .target = x->a->path,
+	    .host = s->name,
+	    .absolute = is_forwarded(x, l),
+	    .agent = REQUEST_AGENT,
+	    .type = x->a->type,
+	    .authorization = x->a->authorization,
+	    .proxy_authorization =
+		is_forwarded(x, l) ? l->via.authorization : NULL,
+	    .uncached = x->a->uncached};
 }
 
 static bool may_keep(const struct attempt *a)
@@ -384,8 +283,7 @@ static bool may_keep(const struct attempt *a)
 
 static void drop(struct line *l)
 {
-	if (l->http != NULL)
-		evhttp_connection_free(l->http);
+	h1_client_close(l->http);
 	*l = (struct line){0};
 }
 
@@ -410,43 +308,40 @@ static void refuse_login_page(struct exchange *x)
 static enum verdict use(
     struct exchange *x, const struct server *s, struct line *l, struct err *e)
 {
-	if (l->ssl != NULL)
-		SSL_set_app_data(l->ssl, x);
-	/* libevent's own timeout would end a long upload. */
-	if (x->answer_ms > x->c->answer_ms)
-		evhttp_connection_set_timeout(
-		    l->http, (int)(x->answer_ms / 1000) + 1);
-	errno = 0;
-	if (!send_http1(x, s, l)) {
-		snprintf(x->why, sizeof(x->why), "out of memory");
-		x->over = true;
-	} else if (x->fd >= 0) {
-		h1_socket_attach(l->http, take_socket(x));
-	}
+	struct response response = {.body_max = x->c->body_max};
+	const struct h1_request r = {.head = head_of(x, s, l),
+	    .body = x->a->body,
+	    .response = &response,
+	    .shaken = on_shaken,
+	    .done = on_answer,
+	    .arg = x};
+
+	if (h1_client_ask(l->http, &r, e) != E_OK)
+		return TRY_NEXT;
 	while (!x->over)
 		event_base_loop(x->c->base, EVLOOP_ONCE);
-	if (l->ssl == NULL && l->via.setting != NULL && is_post(x->a))
+	if (x->whole)
+		take_response(x, &response);
+	response_free(&response);
+	if (is_forwarded(x, l) && is_post(x->a))
 		refuse_login_page(x);
-	if (!x->whole && x->why[0] == '\0')
-		snprintf(x->why, sizeof(x->why), "%s",
-		    l->ssl == NULL
-			? "the response is not HTTP, too long or cut short"
-			: dial_why(evhttp_connection_get_bufferevent(l->http),
-			      l->ssl));
-	if (l->ssl != NULL)
-		SSL_set_app_data(l->ssl, NULL);
 	return x->whole ? TRY_DONE : failed(x, e);
 }
 
 static enum verdict run_http1(
     struct exchange *x, const struct server *s, struct err *e)
 {
+	const struct dial d = dial_of(x, s);
+	enum h1_transport transport = x->c->plain     ? H1_PLAIN
+				      : x->c->foreign ? H1_TLS_LAX
+						      : H1_TLS;
 	struct line one = {0};
 	enum verdict v;
 
-	one.http = connect_http1(x, s, &one.ssl, e);
-	if (one.http == NULL)
+	if (h1_client_open(&one.http, &d, transport, take_socket(x), e) != E_OK)
 		return TRY_NEXT;
+	if (x->c->plain)
+		on_shaken(x);
 	if (x->via != NULL)
 		one.via = *x->via;
 	v = use(x, s, &one, e);
@@ -467,7 +362,7 @@ void attempt_forget(struct client *c)
 
 static void begin(struct exchange *x, unsigned ms)
 {
-	x->shaken = x->over = x->late = false;
+	x->shaken = x->over = x->whole = x->late = false;
 	(void)far_key_take_delay(); /* that was no handshake's */
 	x->key = (struct far_delay){0};
 	x->why[0] = '\0';
@@ -518,6 +413,10 @@ static enum verdict run_kept(
 
 	if (kept->http == NULL || !may_keep(x->a))
 		return TRY_NEXT;
+	if (!h1_client_is_ready(kept->http)) {
+		drop(kept);
+		return TRY_NEXT;
+	}
 	begin(x, x->c->connect_ms);
 	on_shaken(x);
 	v = use(x, s, kept, e);
@@ -596,8 +495,6 @@ static enum verdict run_sockets(struct exchange *x, const struct server *s,
 		begin(x, x->patient && x->via != NULL ? SLOW_TUNNEL_MS
 						      : x->c->connect_ms);
 		v = x->a->http2 ? run_h2(x, s, &why) : run_http1(x, s, &why);
-		if (x->fd >= 0)
-			close(take_socket(x));
 		x->slow_tunnel |= x->via != NULL && x->late && !x->shaken &&
 				  x->handshake_ms < SLOW_TUNNEL_MS;
 		v = doubt_route(x, r, v, &why);

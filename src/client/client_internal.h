@@ -19,9 +19,8 @@ struct server {
 
 /* A connection that is kept for the next request. */
 struct line {
-	struct evhttp_connection *http; /* NULL: there is none */
-	SSL *ssl;                       /* NULL: plain text */
-	struct egress via;              /* the proxy in between, if any */
+	struct h1_client *http; /* NULL: there is none */
+	struct egress via;      /* the proxy in between, if any */
 };
 
 struct client {
@@ -70,7 +69,7 @@ struct attempt {
 	void *arg;
 	/* out */
 	struct buf answer;
-	struct buf location; /* that header, in HTTP/1.1; or empty */
+	struct buf location; /* of a redirect in HTTP/1.1; or empty */
 	uint64_t age_ms;     /* the header Quorate-State-Age-Ms; or 0 */
 	int status;
 };

@@ -53,13 +53,6 @@ static enum code ask(struct attempt *a, const struct url *url,
 	return rc;
 }
 
-static bool redirects(const struct attempt *a)
-{
-	return a->location.len > 0 &&
-	       (a->status == 301 || a->status == 302 || a->status == 303 ||
-		   a->status == 307 || a->status == 308);
-}
-
 /* Asks for *at, which then is the next URL after a redirect, or else empty. */
 static enum code step(
     struct buf *out, struct buf *at, const struct get_options *o, struct err *e)
@@ -75,7 +68,7 @@ static enum code step(
 		rc = err_set(e, E_UNSUPPORTED, "only https is allowed");
 	if (rc == E_OK)
 		rc = ask(&a, &url, o, e);
-	if (rc == E_OK && redirects(&a))
+	if (rc == E_OK && a.location.len > 0)
 		url_resolve(&next, &url, buf_span(&a.location));
 	else if (rc == E_OK && a.status != 200)
 		rc = err_set(e, E_UNAVAILABLE, "HTTP %d", a.status);

@@ -54,7 +54,7 @@ expect 1 "and a refusal" 'identity is revoked' request "$T/cart" "$tok" --server
 check "an alarm says what to do" wait_for 20 alarms east 'HTTP 401; check audit.authorization_file'
 node_kill batches
 must "it answers twice" siem_start batches 8443 "${tls[@]}" -authorization 'Bearer sesame' -interim
-check "no answer is taken for another request's" wait_for 20 alarms east 'interim response'
+check "only the final answer counts" wait_for 20 alarms east 'HTTP 503'
 node_kill batches
 must "the receiver is as before" siem_start batches 8443 "${tls[@]}" -authorization 'Bearer sesame'
 check "nothing is missing" wait_for 15 events_whole "$T/batches"

@@ -192,10 +192,7 @@ enum code dial_new(
 	    SSL_set_alpn_protos(*ssl, d->h2 ? h2 : http1,
 		d->h2 ? sizeof(h2) - 1 : sizeof(http1) - 1) == 0)
 		*bev = bufferevent_openssl_socket_new(d->base, -1, *ssl,
-		    BUFFEREVENT_SSL_CONNECTING,
-		    /* h1_socket_attach needs deferred callbacks */
-		    BEV_OPT_CLOSE_ON_FREE |
-			(d->h2 ? 0 : BEV_OPT_DEFER_CALLBACKS));
+		    BUFFEREVENT_SSL_CONNECTING, BEV_OPT_CLOSE_ON_FREE);
 	if (*bev == NULL) {
 		SSL_free(*ssl);
 		return err_nomem(e);
@@ -219,7 +216,7 @@ const char *dial_why(struct bufferevent *bev, SSL *ssl)
 {
 	int system = errno;
 	unsigned long tls = bufferevent_get_openssl_error(bev);
-	long verified = SSL_get_verify_result(ssl);
+	long verified = ssl != NULL ? SSL_get_verify_result(ssl) : X509_V_OK;
 	const char *text = tls != 0 ? ERR_reason_error_string(tls) : NULL;
 
 	ERR_clear_error();
@@ -234,8 +231,6 @@ const char *dial_why(struct bufferevent *bev, SSL *ssl)
 		return "the server does not speak TLS";
 	if (text != NULL)
 		return text;
-	if (system == ENOTCONN) /* libevent's HTTP has lost the reason */
-		return "the connection was reset";
 	return system != 0 && system != EAGAIN ? strerror(system)
 					       : "the connection was closed";
 }

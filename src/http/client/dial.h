@@ -37,7 +37,8 @@ struct dial {
 /* A connection that has no socket yet.  The bufferevent owns *ssl. */
 enum code dial_new(struct bufferevent **bev, SSL **ssl, const struct dial *d,
     struct err *e) MUST_CHECK;
-/* What ended it, for people: in its event callback, or soon after. */
+/* What ended it, for people: in its event callback, or soon after.  ssl is
+ * NULL in plain text. */
 const char *dial_why(struct bufferevent *bev, SSL *ssl);
 
 #endif

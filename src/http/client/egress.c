@@ -9,6 +9,8 @@
 #include "base/percent.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "http/message/request.h"
+#include "http/message/response.h"
 
 #define MALFORMED "expected http://[USER:PASSWORD@]HOST:PORT"
 #define LOOPBACK "localhost,127.0.0.0/8,::1,::ffff:127.0.0.0/104,0.0.0.0,::"
@@ -169,21 +171,20 @@ void egress_from_environment(
 
 /* ---- CONNECT ---- */
 
-void egress_connect_request(
-    struct buf *out, const struct egress *p, const char *host, uint16_t port)
+enum code egress_connect_request(struct buf *out, const struct egress *p,
+    const char *host, uint16_t port, struct err *e)
 {
 	bool brackets = host[0] != '[' && strchr(host, ':') != NULL;
 	char target[ENTRY_MAX];
+	const struct request_head head = {.method = "CONNECT",
+	    .target = target,
+	    .host = target,
+	    .agent = REQUEST_AGENT,
+	    .proxy_authorization = p->authorization};
 
 	snprintf(
 	    target, sizeof(target), brackets ? "[%s]:%u" : "%s:%u", host, port);
-	buf_printf(out,
-	    "CONNECT %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: quorate/%s\r\n",
-	    target, target, QUORATE_VERSION);
-	if (p->authorization[0] != '\0')
-		buf_printf(
-		    out, "Proxy-Authorization: %s\r\n", p->authorization);
-	buf_add_str(out, "\r\n");
+	return request_write(out, &head, e);
 }
 
 enum code egress_refused(const struct egress *p, int status, struct err *e)
@@ -202,42 +203,25 @@ enum code egress_refused(const struct egress *p, int status, struct err *e)
 	return err_set(e, E_UNAVAILABLE, "HTTP %d%s", status, advice);
 }
 
-/* 0: it is no status line (RFC 9112 §4). */
-static int status_of(struct span line)
-{
-	uint64_t status;
-
-	return (span_skip(&line, "HTTP/1.1 ") ||
-		   span_skip(&line, "HTTP/1.0 ")) &&
-		       (line.len == 3 || (line.len > 3 && line.p[3] <= ' ')) &&
-		       decimal_read(span_of(line.p, 3), &status)
-		   ? (int)status
-		   : 0;
-}
-
 enum code egress_connect_response(
     const struct egress *p, struct span got, struct err *e)
 {
-	struct span rest = got, line;
-	int status = 0;
+	struct response r = {.to = RESPONSE_TO_CONNECT};
+	/* In TLS the client speaks first, so no byte that follows the head is
+	 * the server's. */
+	struct span rest = got;
+	struct err why;
+	enum code rc = response_feed(&r, &rest, &why);
 
-	while (span_line(&rest, &line)) {
-		if (status == 0)
-			status = status_of(line);
-		if (status < 100)
-			return err_set(
-			    e, E_UNAVAILABLE, "its response is not HTTP");
-		if (status >= 300)
-			return egress_refused(p, status, e);
-		if (text_trim(line).len > 0)
-			continue;
-		/* In TLS the client speaks first, so no byte that follows is
-		 * the server's. */
-		if (status >= 200)
-			return E_OK;
-		status = 0; /* that was an interim response */
-	}
-	return got.len < EGRESS_HEAD_MAX
-		   ? E_STALE
-		   : err_set(e, E_UNAVAILABLE, "its response is too long");
+	if (r.status >= 300)
+		rc = egress_refused(p, r.status, e);
+	else if (rc != E_OK)
+		rc = err_set(e, E_UNAVAILABLE, "%s", why.text);
+	else if (r.stage != RESPONSE_DONE)
+		rc =
+		    got.len < EGRESS_HEAD_MAX
+			? E_STALE
+			: err_set(e, E_UNAVAILABLE, "its response is too long");
+	response_free(&r);
+	return rc;
 }

@@ -32,9 +32,9 @@ bool egress_exempts(struct span no_proxy, const char *host, uint16_t port);
 void egress_from_environment(
     struct egress *out, bool tls, const char *host, uint16_t port);
 
-/* Appends the request (RFC 9110 §9.3.6).  Check the buffer afterward. */
-void egress_connect_request(
-    struct buf *out, const struct egress *p, const char *host, uint16_t port);
+/* Appends the request (RFC 9110 §9.3.6).  Errors: those of request_write. */
+enum code egress_connect_request(struct buf *out, const struct egress *p,
+    const char *host, uint16_t port, struct err *e) MUST_CHECK;
 
 /* Judges all that the proxy has sent so far.  E_OK: the tunnel is open.
  * E_STALE: more is to come.  E_UNAVAILABLE. */

@@ -15,6 +15,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "base/clock.h"
+#include "http/message/response.h"
 
 #define OUTPUT_MAX (256 * 1024)
 #define WINDOW (8 << 20) /* of the connection; a stream's is a quarter */
@@ -25,6 +26,8 @@ struct stream {
 	struct h2_request r; /* only what is called */
 	struct buf body;
 	size_t sent;
+	bool interim; /* the latest status is 1xx */
+	unsigned interims;
 };
 
 struct h2_client {
@@ -151,7 +154,15 @@ static int on_header(nghttp2_session *h2, const nghttp2_frame *frame,
 
 	(void)flags;
 	(void)user;
-	if (s != NULL)
+	if (s == NULL)
+		return 0;
+	/* nghttp2 has checked that the status comes first, with three digits. */
+	if (span_eq_str(span_of(name, namelen), ":status")) {
+		s->interim = value[0] == '1';
+		if (s->interim && ++s->interims > RESPONSE_INTERIM_MAX)
+			return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+	}
+	if (!s->interim)
 		s->r.header(
 		    s->r.arg, span_of(name, namelen), span_of(value, valuelen));
 	return 0;

@@ -18,7 +18,8 @@ struct h2_request {
 	size_t headers_n;
 	bool has_body;
 	struct span body;
-	/* Headers of the answer, ":status" among them, and its trailers. */
+	/* Headers of the answer, ":status" among them, and its trailers.  Those
+	 * of an interim response are skipped. */
 	void (*header)(void *arg, struct span name, struct span value);
 	/* Bytes of its body.  False: that is enough, the answer ends here. */
 	bool (*some)(void *arg, struct span bytes);

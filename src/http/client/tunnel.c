@@ -52,8 +52,8 @@ static enum code ask(const struct tunnel *t, struct err *e)
 	struct buf request = {0};
 	enum code rc;
 
-	egress_connect_request(&request, t->c.proxy, t->c.host, t->c.port);
-	rc = buf_check(&request, e);
+	rc = egress_connect_request(
+	    &request, t->c.proxy, t->c.host, t->c.port, e);
 	if (rc == E_OK && send(t->fd, request.p, request.len, MSG_NOSIGNAL) !=
 			      (ssize_t)request.len)
 		rc = err_set(e, E_UNAVAILABLE, CLOSED);

@@ -19,6 +19,8 @@
 struct fake {
 	enum fake_kind kind;
 	char answer[4096];
+	struct span raw; /* in place of answer */
+	bool last;
 	const struct fake_route *routes;
 	pthread_mutex_t lock; /* routes and posted */
 	struct buf posted;
@@ -183,6 +185,17 @@ static void answer_route(
 	pthread_mutex_unlock(&f->lock);
 }
 
+/* False: it hangs up. */
+static bool answer_raw(struct fake *f, SSL *ssl, const char *in, size_t len)
+{
+	pthread_mutex_lock(&f->lock);
+	buf_clear(&f->posted);
+	buf_add(&f->posted, in, len);
+	pthread_mutex_unlock(&f->lock);
+	SSL_write(ssl, f->raw.p, (int)f->raw.len);
+	return !f->last;
+}
+
 static void wait_stop(struct fake *f)
 {
 	while (!atomic_load(&f->stop))
@@ -204,8 +217,10 @@ static void talk(struct fake *f, SSL *ssl)
 		}
 		if (f->routes != NULL)
 			answer_route(f, ssl, in, len, body);
-		else
+		else if (f->raw.len == 0)
 			SSL_write(ssl, f->answer, (int)strlen(f->answer));
+		else if (!answer_raw(f, ssl, in, len))
+			return;
 	}
 }
 
@@ -289,6 +304,27 @@ struct fake *fake_start(enum fake_kind kind, int status, const char *body)
 struct fake *fake_start_routes(const struct fake_route *routes)
 {
 	return start(FAKE_ANSWERS, 0, NULL, routes);
+}
+
+static int choose_first(SSL *ssl, const unsigned char **out, unsigned char *len,
+    const unsigned char *offered, unsigned offered_len, void *arg)
+{
+	(void)ssl;
+	(void)offered_len;
+	(void)arg;
+	*out = offered + 1;
+	*len = offered[0];
+	return SSL_TLSEXT_ERR_OK;
+}
+
+struct fake *fake_start_raw(struct span answer, bool last)
+{
+	struct fake *f = start(FAKE_ANSWERS, 0, NULL, NULL);
+
+	SSL_CTX_set_alpn_select_cb(f->ctx, choose_first, NULL);
+	f->raw = answer;
+	f->last = last;
+	return f;
 }
 
 void fake_routes(struct fake *f, const struct fake_route *routes)

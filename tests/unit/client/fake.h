@@ -31,6 +31,10 @@ struct fake *fake_start(enum fake_kind kind, int status, const char *body);
  * while nothing is asked. */
 struct fake *fake_start_routes(const struct fake_route *routes);
 void fake_routes(struct fake *f, const struct fake_route *routes);
+/* Sends these bytes, which it borrows, for each request; then it hangs up if
+ * `last`.  It agrees to HTTP/2, and takes the preface for a request.
+ * fake_posted gives the whole of the last request. */
+struct fake *fake_start_raw(struct span answer, bool last);
 /* The body of the last POST, appended to out. */
 void fake_posted(struct fake *f, struct buf *out);
 void fake_stop(struct fake *f);

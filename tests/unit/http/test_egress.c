@@ -128,7 +128,7 @@ TEST(connect_has_an_ipv6_address_in_brackets)
 	struct buf request = {0};
 	struct span text;
 
-	egress_connect_request(&request, &p, "fd00::1", 443);
+	MUST(egress_connect_request(&request, &p, "fd00::1", 443, &err));
 	text = buf_span(&request);
 	assert_true(span_skip(&text, "CONNECT [fd00::1]:443 HTTP/1.1\r\n"));
 	buf_free(&request);

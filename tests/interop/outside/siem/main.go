@@ -33,7 +33,7 @@ func main() {
 	cert := flag.String("cert", "", "")
 	key := flag.String("key", "", "")
 	authorization := flag.String("authorization", "", "")
-	interim := flag.Bool("interim", false, "answer 102, then 200, and keep nothing")
+	interim := flag.Bool("interim", false, "answer 102, then 503, and keep nothing")
 	flag.Parse()
 
 	http.HandleFunc("POST /events", func(w http.ResponseWriter, r *http.Request) {
@@ -43,6 +43,7 @@ func main() {
 		}
 		if *interim {
 			w.WriteHeader(http.StatusProcessing)
+			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
 		events, mode, err := read(r)
