@@ -6,7 +6,15 @@
 #include "cli/cli.h"
 #include "cli/keys/token_keys.h"
 #include "cli/recovery/disk.h"
+#include "client/proxy_warning.h"
 #include "pki/far_key.h"
+
+static void warn_of_proxy(const char *variable, const char *why)
+{
+	fprintf(stderr,
+	    "Warning: connecting directly, because %s cannot be used: %s.\n",
+	    variable, why);
+}
 
 int main(int argc, char **argv)
 {
@@ -22,5 +30,6 @@ int main(int argc, char **argv)
 		return token_keys_serve();
 	if (argc >= 2 && strcmp(argv[1], DISK_AGENT_ARGUMENT) == 0)
 		return disk_agent(argc - 2, argv + 2);
+	proxy_warning_set(warn_of_proxy);
 	return cli_main(argc, argv, stdout, stderr);
 }

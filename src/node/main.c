@@ -11,6 +11,7 @@
 
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "client/proxy_warning.h"
 #include "datadir/datadir.h"
 #include "node/identity.h"
 #include "node/node.h"
@@ -192,6 +193,11 @@ static void start_log(const struct args *a)
 		log_set_format(config_log_format(path));
 }
 
+static void log_proxy(const char *variable, const char *why)
+{
+	log_event(EV_proxy_ignored, "variable=%s why=\"%s\"", variable, why);
+}
+
 int main(int argc, char **argv)
 {
 	struct err e = {0};
@@ -218,6 +224,9 @@ int main(int argc, char **argv)
 	if (rc == E_OK)
 		rc = have_identity(argv, &a, &e);
 	if (rc == E_OK) {
+		/* Not earlier, because have_identity may start us again. */
+		proxy_warning_set(log_proxy);
+		proxy_warning_check();
 		(void)datadir_hold(a.data); /* until the process ends */
 		rc = node_open(&running, a.data, a.raft_trace, &e);
 	}

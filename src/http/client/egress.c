@@ -1,5 +1,6 @@
 #include "http/client/egress.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -154,19 +155,42 @@ static struct span variable(const char *name)
 }
 
 /* Upper case comes first, as in the kubectl that the command runs. */
+static struct {
+	const char *name;
+	bool for_plain, for_tls;
+	atomic_bool warned;
+} settings[] = {{.name = "HTTPS_PROXY", .for_tls = true},
+    {.name = "https_proxy", .for_tls = true},
+    {.name = "HTTP_PROXY", .for_plain = true},
+    {.name = "http_proxy", .for_plain = true},
+    {.name = "ALL_PROXY", .for_plain = true, .for_tls = true},
+    {.name = "all_proxy", .for_plain = true, .for_tls = true}};
+
+static void (*on_unusable)(const char *setting, const char *why);
+
+void egress_on_unusable(void (*warn)(const char *setting, const char *why))
+{
+	on_unusable = warn;
+}
+
 void egress_from_environment(
     struct egress *out, bool tls, const char *host, uint16_t port)
 {
-	const char *const names[] = {tls ? "HTTPS_PROXY" : "HTTP_PROXY",
-	    tls ? "https_proxy" : "http_proxy", "ALL_PROXY", "all_proxy", NULL};
+	const size_t n = sizeof(settings) / sizeof(settings[0]);
 	struct span list = variable("NO_PROXY");
 
 	*out = (struct egress){0};
 	if (egress_exempts(
 		list.len > 0 ? list : variable("no_proxy"), host, port))
 		return;
-	for (size_t i = 0; names[i] != NULL && out->setting == NULL; i++)
-		egress_parse(out, names[i], variable(names[i]));
+	for (size_t i = 0; i < n && out->setting == NULL; i++) {
+		if (!(tls ? settings[i].for_tls : settings[i].for_plain))
+			continue;
+		egress_parse(out, settings[i].name, variable(settings[i].name));
+		if (out->fault != NULL && on_unusable != NULL &&
+		    !atomic_exchange(&settings[i].warned, true))
+			on_unusable(out->setting, out->fault);
+	}
 }
 
 /* ---- CONNECT ---- */

@@ -31,6 +31,9 @@ bool egress_exempts(struct span no_proxy, const char *host, uint16_t port);
 
 void egress_from_environment(
     struct egress *out, bool tls, const char *host, uint16_t port);
+/* egress_from_environment then calls `warn` the first time that it chooses each
+ * unusable setting.  Not thread-safe. */
+void egress_on_unusable(void (*warn)(const char *setting, const char *why));
 
 /* Appends the request (RFC 9110 §9.3.6).  Errors: those of request_write. */
 enum code egress_connect_request(struct buf *out, const struct egress *p,

@@ -83,6 +83,15 @@ stalling TLS handshake
 intercepting TLS handshake with $hidden .*certificate
 EOF
 
+warnings() { # mode
+	via "$1" q status 2>&1 >/dev/null | tee -a "$T/log/errors" | grep -c '^Warning: .*HTTPS_PROXY cannot be used'
+}
+for mode in malformed socks tls; do
+	same "$mode: the command warns once" 1 "$(warnings $mode)"
+done
+same "a usable proxy gets no warning" 0 "$(warnings working)"
+same "nor does one that NO_PROXY sets aside" 0 "$(NO_PROXY=$here warnings socks)"
+
 # ---- A node ----
 
 # East's gRPC port stands in for an API server: it speaks HTTP/2.
@@ -126,6 +135,15 @@ check "a sink takes it and hangs up" west_logs "${proxy[closing]}.*cut short"
 check "the next POST begins at the proxy" asked "intercepting POST http://${proxy[closing]}/west"
 : >"$T/asked"
 check "its login page acknowledges nothing" asked "closing POST /west"
+
+check "a usable proxy is not logged as ignored" no_match proxy_ignored "$T/log/west"
+node_kill west
+mv "$T/log/west" "$T/log/west.2"
+via socks node_start west
+check "a node connects without a proxy that it cannot use" west_logs 'usual.*HTTP [0-9]'
+for variable in HTTPS_PROXY HTTP_PROXY; do
+	same "it warns once of $variable" 1 "$(grep -c "proxy_ignored.*variable=$variable .*SOCKS" "$T/log/west")"
+done
 
 # ---- CRLs ----
 
