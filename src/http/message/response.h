@@ -1,5 +1,5 @@
 /* response.h -- Reads an HTTP/1.x response (RFC 9112) as it arrives, for every
- * client in quorate (ADR 120).  Pure, and linear in the input.  No error quotes
+ * client in quorate (ADR 112).  Pure, and linear in the input.  No error quotes
  * the response.
  *
  * Unlike the server's parser it is lenient, because it passes nothing on to a
