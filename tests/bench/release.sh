@@ -1,8 +1,10 @@
 # shellcheck shell=bash
 # Part of run.sh: the load of issue_e2e on three nodes of this build and on three
-# of release 1.0.0.  Both clusters run throughout and take short turns under load,
+# of a release.  Both clusters run throughout and take short turns under load,
 # so that the machine's drift cancels out.  A ratio is this build's figure over
 # the release's.
+
+RELEASE=${RELEASE:-1.2.0}
 
 release_cluster() {
 	three_nodes
@@ -38,7 +40,7 @@ release_pairs() { # descriptors to and from release_serve
 
 figure_issue_release() {
 	local release to from server pairs
-	release=$("$ROOT/tests/releases/build.sh" 1.0.0) || exit 1
+	release=$("$ROOT/tests/releases/build.sh" "$RELEASE") || exit 1
 	# The subshell has a world of its own, and ends it when its input does.
 	coproc { release_serve "$release/build/bin"; }
 	server=$! to=${COPROC[1]} from=${COPROC[0]}
@@ -49,7 +51,7 @@ figure_issue_release() {
 	pairs=$(<"$T/pairs")
 	exec {to}>&-
 	wait_for 15 not kill -0 "$server"
-	figure issue_release "$(jq -sc '{release: "1.0.0", nodes: 3,
+	figure issue_release "$(jq -sc --arg release "$RELEASE" '{$release, nodes: 3,
 		cpu_ratio_quartiles: (map(.cpu_ratio) | sort | [.[length / 4], .[length * 3 / 4]]),
 		all_errors: (map(.errors + .release_errors) | add)}' <<<"$pairs")" <<<"$pairs"
 }
