@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "base/network.h"
@@ -166,78 +167,61 @@ static void take_family(struct query *q, const struct addrinfo *a, int family)
 }
 
 /* By AI_ADDRCONFIG, which asks no name server about an address. */
-static bool has_interface(int family)
+static bool has_ipv4(void)
 {
 	const struct addrinfo hints = {
-	    .ai_family = family, .ai_flags = AI_NUMERICHOST | AI_ADDRCONFIG};
+	    .ai_family = AF_INET, .ai_flags = AI_NUMERICHOST | AI_ADDRCONFIG};
 	struct addrinfo *a;
 
-	if (getaddrinfo(
-		family == AF_INET ? "0.0.0.0" : "::", NULL, &hints, &a) != 0)
+	if (getaddrinfo("0.0.0.0", NULL, &hints, &a) != 0)
 		return false;
 	freeaddrinfo(a);
 	return true;
 }
 
-static bool is_loopback(const struct addrinfo *a)
+/* AI_ADDRCONFIG hides 127.0.0.1 from an IPv6-only machine, which reaches it all
+ * the same.  True: the name has only such addresses, and *list is the caller's.
+ */
+static bool find_loopback(const char *host, struct addrinfo **list)
 {
-	struct network n;
+	const struct addrinfo hints = {
+	    .ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+	struct network loopback;
+	bool all;
 
-	return network_parse(&n,
-		   a->ai_family == AF_INET ? "127.0.0.0/8" : "::1",
-		   NULL) == E_OK &&
-	       network_has(&n, a->ai_addr);
-}
-
-/* Does what AI_ADDRCONFIG would, but spares loopback, which needs no other
- * interface.  A hidden address gets AF_UNSPEC.  Returns the first that is left,
- * or NULL. */
-static const struct addrinfo *hide_unreachable(struct addrinfo *list)
-{
-	bool ipv4 = has_interface(AF_INET), ipv6 = has_interface(AF_INET6);
-	const struct addrinfo *first = NULL;
-
-	for (struct addrinfo *a = list; a != NULL; a = a->ai_next)
-		if (ipv4 != ipv6 && ipv4 != (a->ai_family == AF_INET) &&
-		    !is_loopback(a))
-			a->ai_family = AF_UNSPEC;
-		else if (first == NULL)
-			first = a;
-	return first;
-}
-
-/* On success *usable is a part of *list, which is the caller's if not NULL. */
-static int resolve(const char *host, int family, struct addrinfo **list,
-    const struct addrinfo **usable)
-{
-	const struct addrinfo hints = {.ai_family = family,
-	    .ai_socktype = SOCK_STREAM,
-	    .ai_flags = family == AF_UNSPEC ? 0 : AI_ADDRCONFIG};
-	int rc;
-
-	if (family != AF_UNSPEC)
-		platform_resolver_hurry();
-	if ((rc = getaddrinfo(host, NULL, &hints, list)) != 0)
-		return rc;
-	*usable = family == AF_UNSPEC ? hide_unreachable(*list) : *list;
-	return *usable != NULL ? 0 : EAI_ADDRFAMILY;
+	if (has_ipv4() || getaddrinfo(host, NULL, &hints, list) != 0)
+		return false;
+	all = network_parse(&loopback, "127.0.0.0/8", NULL) == E_OK;
+	for (const struct addrinfo *a = *list; a != NULL; a = a->ai_next)
+		all = all && network_has(&loopback, a->ai_addr);
+	if (!all)
+		freeaddrinfo(*list);
+	return all;
 }
 
 static void *ask(void *arg)
 {
 	struct query *q = arg, *all = q->name->queries;
-	const struct addrinfo *usable = NULL;
+	/* AI_ADDRCONFIG does not count loopback addresses. */
+	bool local = strcasecmp(q->name->host, "localhost") == 0;
+	const struct addrinfo hints = {.ai_family = families[q - all],
+	    .ai_socktype = SOCK_STREAM,
+	    .ai_flags = local ? 0 : AI_ADDRCONFIG};
 	struct addrinfo *list = NULL;
-	int rc = resolve(q->name->host, families[q - all], &list, &usable);
+	int rc;
 
+	if (q != &all[BOTH])
+		platform_resolver_hurry();
+	rc = getaddrinfo(q->name->host, NULL, &hints, &list);
+	if (rc != 0 && q == &all[BOTH] && find_loopback(q->name->host, &list))
+		rc = 0;
 	table_lock();
 	if (rc == 0) {
-		take(&q->good, usable);
+		take(&q->good, list);
 		for (int i = 0; q == &all[BOTH] && i < BOTH; i++)
-			take_family(&all[i], usable, families[i]);
-	}
-	if (list != NULL)
+			take_family(&all[i], list, families[i]);
 		freeaddrinfo(list);
+	}
 	q->rc = rc;
 	q->ended = ++sequence;
 	q->running = false;

@@ -21,6 +21,9 @@
 #include "pki/pki.h"
 
 #define LOOK_S 1
+/* Each attempt to make keys logs in anew, and a wrong PIN may be why it fails. */
+#define HSM_TRIES 2
+#define HSM_PAUSE_S 300
 
 struct identity {
 	struct asker *asker;
@@ -73,6 +76,7 @@ struct waiting {
 	struct config config;
 	pthread_mutex_t lock;
 	struct err why; /* under the lock */
+	unsigned hsm_failures;
 };
 
 static enum code not_ready(void *ctx, struct buf *why)
@@ -154,7 +158,15 @@ static enum code make_node(
 
 	if (rc == E_OK)
 		rc = config_check(&w->config, e);
-	return rc == E_OK ? datadir_join(&p, e) : rc;
+	if (rc != E_OK)
+		return rc;
+	rc = datadir_join(&p, e);
+	if (rc != E_OK && w->config.issuer_key[0] != '\0' &&
+	    ++w->hsm_failures >= HSM_TRIES)
+		(void)err_wrap(e, rc,
+		    "trying again every %d minutes, or after a restart",
+		    HSM_PAUSE_S / 60);
+	return rc;
 }
 
 /* Only a node with an external seal key can have left a copy of its keys. */
@@ -211,7 +223,7 @@ static enum code wait_for(struct waiting *w,
 		if (attempt(w, &one) == E_OK)
 			break;
 		say(w, &one);
-		sleep(LOOK_S);
+		sleep(w->hsm_failures < HSM_TRIES ? LOOK_S : HSM_PAUSE_S);
 	}
 	front_stop(front, 0);
 	return E_OK;

@@ -6,6 +6,7 @@
 # CARD has the files pin, and SLOT.pem for each key.  "tries" gets a line for each PIN that is presented,
 # and "calls" one for each run.  The file "fault" may name one:
 #   changes  the PIN changes after the first signature
+#   misses   the second signature fails without a try, as when a touch is missed
 #   vague    a refusal does not name the PIN
 #   closes   the program has no descriptors but the standard ones, as under sudo
 #   twice    the program reads pin-source twice
@@ -22,6 +23,10 @@ if ! pin=$(cat "$source" 2>/dev/null) && [[ $2 = *pin-prompt=* ]]; then
 fi
 
 if [ "$1" = sign ]; then
+	if has misses && [ -s "$CARD/tries" ]; then
+		: >"$CARD/fault"
+		exit 1
+	fi
 	if [ "${pin:-123456}" != "$(cat "$CARD/pin")" ]; then
 		echo wrong >>"$CARD/tries"
 		has vague || echo 'Error: verify pin: smart card error 63c2: verification failed (2 retries remaining)' >&2

@@ -93,8 +93,17 @@ static enum code run_with_own_pin(const struct kms_key *k,
 	return rc;
 }
 
-/* A KMS may throttle one of many signatures.  One that needs a PIN is not
- * repeated, nor is a first one, for which the program may have had a PIN. */
+static enum code sign_once(const struct kms_key *k, const struct kms_call *c,
+    struct buf *out, struct err *e)
+{
+	return k->card != NULL
+		   ? yubikey_sign(k->card, k->uri, c->operand, out, e)
+		   : kms_program_run(c, out, e);
+}
+
+/* A KMS may throttle one of many signatures, and a card may miss a touch.  A
+ * signature is not repeated if a wrong PIN could be the unnoticed cause: a
+ * first one, or one whose PIN only the program knows. */
 static enum code run_sign(
     const struct kms_key *k, const char *hex, struct buf *out, struct err *e)
 {
@@ -102,17 +111,15 @@ static enum code run_sign(
 	    .verb = "sign", .uri = k->uri, .operand = hex};
 	enum code rc;
 
-	if (k->card != NULL)
-		return yubikey_sign(k->card, k->uri, hex, out, e);
-	if (kms_uri_names_pin(k->uri))
+	if (k->card == NULL && kms_uri_names_pin(k->uri))
 		return run_with_own_pin(k, &c, out, e);
-	rc = kms_program_run(&c, out, e);
+	rc = sign_once(k, &c, out, e);
 	if (rc != E_UNAVAILABLE || k->signatures == 0)
 		return rc;
 	(void)fputs("The KMS did not sign; trying once more.\n", stderr);
 	(void)sleep(1);
 	buf_clear(out);
-	return kms_program_run(&c, out, e);
+	return sign_once(k, &c, out, e);
 }
 
 static enum code ask_signature(const struct kms_key *k, const uint8_t *digest,

@@ -14,6 +14,7 @@
 
 static struct pin_guard own, *guard = &own;
 static bool is_of_node;
+static struct pin_failure before; /* the entry, as pin_guard_begin found it */
 
 void pin_guard_use(struct pin_guard *g, bool of_node)
 {
@@ -91,6 +92,13 @@ static enum code check_unclear(
 	return E_OK;
 }
 
+static void note_failure(struct pin_failure *f, const char *why)
+{
+	f->count++;
+	f->last_ms = clock_mono_ms();
+	(void)snprintf(f->why, sizeof(f->why), "%s", why);
+}
+
 enum code pin_guard_begin(const struct pin *p, struct err *e)
 {
 	struct pin_failure *f;
@@ -103,9 +111,10 @@ enum code pin_guard_begin(const struct pin *p, struct err *e)
 		return refused(p, f->why, e);
 	if (check_unclear(p, f, e) != E_OK)
 		return E_DENIED;
-	f->count++;
-	f->last_ms = clock_mono_ms();
-	(void)snprintf(f->why, sizeof(f->why), "the login did not finish");
+	before = *f;
+	/* A login with the right PIN hangs if the HSM is out of reach. */
+	if (memcmp(f->id, guard->accepted, sizeof(f->id)) != 0)
+		note_failure(f, "the login did not finish");
 	return E_OK;
 }
 
@@ -113,12 +122,18 @@ void pin_guard_end(struct pin *p, enum pin_result result, const char *why)
 {
 	struct pin_failure *f = entry_of(p);
 
-	p->proven |= result == PIN_ACCEPTED;
+	*f = before;
+	sodium_memzero(&before, sizeof(before));
+	if (result == PIN_ACCEPTED) {
+		p->proven = true;
+		memcpy(guard->accepted, f->id, sizeof(f->id));
+		f->count = 0;
+	} else if (result != PIN_UNTRIED) {
+		note_failure(f, why);
+	}
 	f->refused = result == PIN_REFUSED;
-	(void)snprintf(f->why, sizeof(f->why), "%s", why);
 	if (f->refused)
 		pin_record_add(&p->route, f->why);
-	if (result == PIN_ACCEPTED ||
-	    (result == PIN_UNTRIED && --f->count == 0))
+	if (f->count == 0)
 		sodium_memzero(f, sizeof(*f));
 }

@@ -32,6 +32,7 @@ struct pin_guard {
 		uint64_t last_ms; /* monotonic */
 		char why[PIN_WHY_MAX];
 	} failures[PIN_GUARD_FAILURES];
+	uint8_t accepted[SHA256_LEN]; /* the id of the last PIN that was */
 	atomic_bool asking; /* a person is typing, so no time limit applies */
 };
 
@@ -42,7 +43,8 @@ bool pin_guard_is_of_node(void);
 void pin_guard_asking(bool asking);
 
 /* E_DENIED: the PIN must not be presented, because of how it failed before.
- * After E_OK it counts as PIN_UNCLEAR, in case the process does not survive. */
+ * After E_OK a PIN that was never accepted counts as PIN_UNCLEAR, in case the
+ * process does not survive. */
 enum code pin_guard_begin(const struct pin *p, struct err *e) MUST_CHECK;
 /* why: what the device said. */
 void pin_guard_end(struct pin *p, enum pin_result result, const char *why);

@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -90,10 +91,18 @@ void pin_record_add(const struct pin_route *r, const char *why)
 	output_error(stderr, e.text);
 }
 
-bool pin_record_is_possible(const struct pin_route *r)
+static enum code stop_at_device(void *device, struct fs_entry f, struct err *e)
 {
+	(void)e;
+	return strncmp(f.name, device, strlen(device)) == 0 ? E_EXISTS : E_OK;
+}
+
+bool pin_record_is_clean(const struct pin_route *r)
+{
+	struct pin_route own = *r;
 	char dir[PATH_MAX];
 
 	return r->version[0] != '\0' && make_folder(dir, NULL) == E_OK &&
-	       access(dir, W_OK) == 0;
+	       access(dir, W_OK) == 0 &&
+	       fs_list(dir, stop_at_device, own.device, NULL) == E_OK;
 }

@@ -27,7 +27,8 @@ void pin_record_version(struct pin_route *r, const char *file);
 bool pin_record_find(const struct pin_route *r, char why[PIN_WHY_MAX]);
 /* Warns on standard error if it cannot write. */
 void pin_record_add(const struct pin_route *r, const char *why);
-/* Would an earlier refusal have left a record? */
-bool pin_record_is_possible(const struct pin_route *r);
+/* True: a refusal would have left a record, and the device has none, also for
+ * another version, which may have had the same PIN. */
+bool pin_record_is_clean(const struct pin_route *r);
 
 #endif

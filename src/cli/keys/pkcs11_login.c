@@ -85,7 +85,7 @@ static bool may_have_last_try(const struct pkcs11_session *s)
 {
 	return !pin_guard_is_of_node() &&
 	       (s->typed || s->pin.proven ||
-		   pin_record_is_possible(&s->pin.route));
+		   pin_record_is_clean(&s->pin.route));
 }
 
 static enum code check_pin(
@@ -99,7 +99,7 @@ static enum code check_pin(
 	if ((used & CKF_USER_PIN_FINAL_TRY) != 0 && !may_have_last_try(s))
 		return err_set(e, E_DENIED,
 		    "one more wrong PIN would lock it "
-		    "(CKF_USER_PIN_FINAL_TRY): check the PIN file, and log in "
+		    "(CKF_USER_PIN_FINAL_TRY): check the PIN, and log in "
 		    "once with the vendor's tool");
 	return E_OK;
 }

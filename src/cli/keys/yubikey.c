@@ -193,19 +193,26 @@ static enum code probe(struct yubikey *y, struct err *e)
 	return rc;
 }
 
-static enum code leave_pin_to_program(struct yubikey *y, struct err *e)
+/* probed: how the probe ended, which may be why it has not read the PIN. */
+static enum code leave_pin_to_program(
+    struct yubikey *y, enum code probed, struct err *e)
 {
+	enum code rc;
+
 	if (!y->typed && y->pin.route.version[0] == '\0')
-		return err_set(e, E_INVAL,
-		    "it does not read the PIN from /dev/fd, so pin-source must "
-		    "name a regular file");
-	if (y->typed && y->no_terminal.code == E_OK)
+		return probed != E_OK
+			   ? probed
+			   : err_set(e, E_INVAL,
+				 "it does not read the PIN from /dev/fd, so "
+				 "pin-source must name a regular file");
+	buf_clear(&y->pem);
+	rc = ask_key(y, y->uri, &y->pem, e);
+	if (rc == E_OK && y->typed && y->no_terminal.code == E_OK)
 		output_error(stderr,
 		    "warning: the KMS program does not read the PIN from "
 		    "/dev/fd, so it asks for it each time; an empty answer may "
 		    "cost a try");
-	buf_clear(&y->pem);
-	return ask_key(y, y->uri, &y->pem, e);
+	return rc;
 }
 
 /* ---- Cards ---- */
@@ -265,7 +272,7 @@ static enum code open_card(struct yubikey *y, struct err *e)
 	    (rc = ask_pin(y, e)) != E_OK)
 		return rc;
 	if (!y->reads_ours)
-		rc = leave_pin_to_program(y, e);
+		rc = leave_pin_to_program(y, rc, e);
 	name_card(y);
 	return rc;
 }

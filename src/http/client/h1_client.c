@@ -93,6 +93,14 @@ static void break_off(struct h1_client *c, const char *why)
 	finish(c, c->ssl != NULL && c->r.response->status == 0 ? why : e.text);
 }
 
+/* libevent reports a reset under TLS as an end.  A download must not be cut by
+ * one (RFC 9112 §9.8), while the status of an upload is all that counts. */
+static bool may_end_body(const struct h1_client *c)
+{
+	return c->ssl == NULL || c->r.response->to != RESPONSE_TO_GET ||
+	       (SSL_get_shutdown(c->ssl) & SSL_RECEIVED_SHUTDOWN) != 0;
+}
+
 static void on_end(struct h1_client *c, bool orderly)
 {
 	const char *why;
@@ -102,7 +110,8 @@ static void on_end(struct h1_client *c, bool orderly)
 	why = dial_why(c->bev, c->ssl);
 	/* libevent can report the end before the last bytes. */
 	on_readable(c->bev, c);
-	if (c->asking && orderly && response_end(c->r.response))
+	if (c->asking && orderly && may_end_body(c) &&
+	    response_end(c->r.response))
 		finish_if_answered(c);
 	if (c->asking)
 		break_off(c, why);

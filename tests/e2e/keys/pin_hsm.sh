@@ -42,8 +42,10 @@ logins 0 "it costs no try"
 
 faults final
 expect 1 "a PIN that may have used the other tries does not get the last" FINAL_TRY alice pin-value=000000
-logins 0 "it is not presented"
-expect 0 "a file that was never refused gets it, with a warning" 'warning: .*one more wrong PIN' alice "pin-source=$T/hers"
+echo 000000 >"$T/rewritten"
+expect 1 "nor does a file, after another one was refused" FINAL_TRY alice "pin-source=$T/rewritten"
+logins 0 "neither is presented"
+XDG_STATE_HOME=$T/clean expect 0 "without any refusal a file gets it, with a warning" 'warning: .*one more wrong PIN' alice "pin-source=$T/hers"
 expect 0 "a person gets it, with a warning" 'warning: .*one more wrong PIN' alice '' typing 0 $pin
 
 faults vague counts
@@ -63,7 +65,7 @@ logins 1 "both joins cost one try"
 faults final
 echo $pin >"$T/pin-south"
 q token create --cluster south --out "$T/south.token" 2>/dev/null
-expect 0 "a join with the right PIN gets the last try, with a warning" 'warning: .*one more wrong PIN' \
+XDG_STATE_HOME=$T/clean expect 0 "a join with the right PIN gets the last try, with a warning" 'warning: .*one more wrong PIN' \
 	q join --token-file "$T/south.token" --data "$T/south" --listen "$NET.3" --no-wait --set "issuer_key=$HSM_URI-south"
 
 faults

@@ -74,6 +74,8 @@ check "the corrected file is presented" unattended operator list
 
 # ---- Failures in the middle of a command ----
 
+card "pin-source=$T/pin" misses
+expect 0 "a missed touch is tried again" 'trying once more' unattended policy set --ttl-default 8h
 card "pin-source=$T/pin" changes
 expect 1 "a PIN that changes ends the command" 'verification failed' unattended policy set --ttl-default 9h
 spent 1 "its signature is not repeated"

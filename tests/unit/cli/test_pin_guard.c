@@ -48,3 +48,27 @@ TEST(an_accepted_pin_survives_one_unclear_failure_in_a_row)
 	present(&p, PIN_UNCLEAR);
 	REFUSED(pin_guard_begin(&p, &err), E_DENIED, "may be the cause");
 }
+
+TEST(a_node_does_not_pause_for_logins_that_hang_with_an_accepted_pin)
+{
+	static struct pin_guard shared;
+	struct pin p = pin_for("far");
+
+	pin_guard_use(&shared, true);
+	present(&p, PIN_ACCEPTED);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(pin_guard_begin(&p, &err), E_OK);
+}
+
+TEST(a_failure_that_costs_no_try_does_not_prolong_a_pause)
+{
+	static struct pin_guard shared;
+	struct pin p = pin_for("paused");
+	uint64_t *last_ms = &shared.failures[0].last_ms;
+
+	pin_guard_use(&shared, true);
+	present(&p, PIN_UNCLEAR);
+	*last_ms = 1;
+	present(&p, PIN_UNTRIED);
+	assert_int_equal(*last_ms, 1);
+}

@@ -21,6 +21,7 @@ struct fake {
 	char answer[4096];
 	struct span raw; /* in place of answer */
 	bool last;
+	atomic_bool resets;
 	const struct fake_route *routes;
 	pthread_mutex_t lock; /* routes and posted */
 	struct buf posted;
@@ -239,6 +240,11 @@ static void *serve(void *arg)
 	if (SSL_accept(ssl) == 1)
 		talk(c->f, ssl);
 	SSL_free(ssl);
+	if (c->f->resets) {
+		usleep(100000); /* or the reset discards the answer */
+		setsockopt(c->fd, SOL_SOCKET, SO_LINGER,
+		    &(struct linger){.l_onoff = 1}, sizeof(struct linger));
+	}
 	close(c->fd);
 	return NULL;
 }
@@ -325,6 +331,11 @@ struct fake *fake_start_raw(struct span answer, bool last)
 	f->raw = answer;
 	f->last = last;
 	return f;
+}
+
+void fake_resets(struct fake *f)
+{
+	f->resets = true;
 }
 
 void fake_routes(struct fake *f, const struct fake_route *routes)

@@ -35,6 +35,8 @@ void fake_routes(struct fake *f, const struct fake_route *routes);
  * `last`.  It agrees to HTTP/2, and takes the preface for a request.
  * fake_posted gives the whole of the last request. */
 struct fake *fake_start_raw(struct span answer, bool last);
+/* It hangs up with a TCP reset. */
+void fake_resets(struct fake *f);
 /* The body of the last POST, appended to out. */
 void fake_posted(struct fake *f, struct buf *out);
 void fake_stop(struct fake *f);

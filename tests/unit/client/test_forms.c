@@ -82,6 +82,17 @@ TEST(a_response_that_cannot_be_used_has_its_reason)
 		REFUSED(get(rows[i][0]), E_UNAVAILABLE, rows[i][1]);
 }
 
+TEST(a_reset_does_not_end_a_body)
+{
+	const struct get_options o = {
+	    .roots = fake_root_pem(), .body_max = 100, .answer_ms = WAIT_MS};
+
+	serve(span_str(OK "\r\nhalf"), true);
+	fake_resets(server);
+	assert_int_equal(
+	    get_url(&body, span_str(url), &o, &err), E_UNAVAILABLE);
+}
+
 TEST(a_request_accepts_any_type)
 {
 	MUST(get(SIZED));

@@ -30,6 +30,11 @@ int __wrap_getaddrinfo(const char *name, const char *port,
 			   ? EAI_NONAME
 			   : __real_getaddrinfo(
 				 name, port, &(struct addrinfo){0}, out);
+	if (strcmp(name, "own") == 0) /* as Debian's installer writes it */
+		return __real_getaddrinfo((hints->ai_flags & AI_ADDRCONFIG) != 0
+					      ? "2001:db8::5"
+					      : "127.0.1.1",
+		    port, &(struct addrinfo){0}, out);
 	if ((strcmp(name, "localhost") == 0 || strcmp(name, "tunnel") == 0) &&
 	    (hints->ai_flags & AI_ADDRCONFIG) != 0)
 		return EAI_ADDRFAMILY;
@@ -102,16 +107,24 @@ TEST(localhost_does_not_depend_on_other_interfaces)
 	MUST(lookup(&at, "localhost", WAIT_MS, &err));
 }
 
-TEST(only_loopback_needs_no_interface_of_its_family)
+TEST(a_loopback_line_does_not_hide_an_ipv6_address)
+{
+	struct addresses at;
+
+	lacking = AF_INET;
+	MUST(lookup(&at, "own", WAIT_MS, &err));
+	assert_string_equal(at.text[0], "2001:db8::5");
+	lacking = 0;
+}
+
+TEST(an_ipv6_only_machine_takes_only_loopback_of_ipv4)
 {
 	static const struct {
 		int lacking;
 		const char *address;
 		enum code code;
 	} rows[] = {{AF_INET, "127.0.0.1", E_OK}, {AF_INET, "127.0.1.1", E_OK},
-	    {AF_INET6, "::1", E_OK}, {AF_INET, "2001:db8::1", E_OK},
-	    {AF_INET, "192.0.2.1", E_NOTFOUND},
-	    {AF_INET6, "2001:db8::1", E_NOTFOUND}};
+	    {AF_INET, "192.0.2.1", E_NOTFOUND}};
 	struct addresses at;
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
