@@ -195,7 +195,8 @@ static enum code tell_signed(struct cli_args *a, const struct request *r,
 		(void)fprintf(a->out, " run: quorate submit %s\n", path);
 	else
 		(void)fprintf(a->out,
-		    " the recovery is run again with --approval %s\n%s", path,
+		    " %s runs the recovery again with --approval %s\n%s",
+		    r->requester, path,
 		    r->recovery.trust_lost == 0
 			? ""
 			: "After the recovery, delete " SESSION_TRUST

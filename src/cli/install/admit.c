@@ -115,7 +115,8 @@ static void ask_signers(struct admission *m, const struct request *r)
 	if (could > more)
 		(void)snprintf(some, sizeof(some), "%zu of ", more);
 	install_say(m->in, STEP_ASK,
-	    "%s%.*s must sign %s by %s; commit it with %s, or send them both",
+	    "%s%.*s must sign %s by %s; commit it with %s, or send both "
+	    "files",
 	    some, SPAN_ARG(names), m->path,
 	    time_said(until, env->expires_ms / 1000), f->path);
 	/* With -f, the signer would refuse because of an older difference. */

@@ -232,6 +232,12 @@ static bool may_have_journal(const struct lost *l, uint64_t node)
 	return false;
 }
 
+/* The node that stays merges its own journal when it starts. */
+static bool keeps_journal(const struct lost *l)
+{
+	return !l->recovery.restores && may_have_journal(l, l->recovery.node);
+}
+
 /* These come before the steps that replace the nodes and their disks. */
 static void add_journal_steps(
     const struct lost *l, json_t *steps, struct buf *text)
@@ -337,15 +343,16 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 	add_node_revoke_steps(l, steps, &text);
 	time_text_s(words, l->recovery.last_time_ms / 1000);
 	buf_printf(&text,
-	    "Repeat the revocations and other operator commands since %s.",
-	    words);
+	    "Repeat the revocations and other operator commands since %s%s.",
+	    words,
+	    keeps_journal(l) ? ", unless quorate audit shows them" : "");
 	add_step(steps, &text);
 	add_shared_steps(l, steps, &text);
 	add_data_steps(l, steps, &text);
 	add_join_steps(l, stays, steps, &text);
 	buf_add_str(&text,
-	    "Give the other operators your file servers, and save "
-	    "a new backup: quorate snapshot save FILE");
+	    "Give the other operators the file \"servers\" from your operator "
+	    "directory, and save a new backup: quorate snapshot save FILE");
 	add_step(steps, &text);
 	buf_free(&text);
 	return steps;
@@ -361,7 +368,10 @@ void lost_tell_cost(const struct lost *l, const char *are)
 	if (n > 0)
 		fprintf(
 		    l->a->out, ", among them the %zu in the table below", n);
-	fputs(".\n", l->a->out);
+	fputs(keeps_journal(l)
+		  ? ". Those that this node accepted offline are kept.\n"
+		  : ".\n",
+	    l->a->out);
 }
 
 void lost_tell_steps(const struct lost *l, const json_t *steps)
