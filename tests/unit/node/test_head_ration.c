@@ -37,7 +37,7 @@ enum code __wrap_signer_sign_tree_head(
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
-/* How many of 1,000 requests, one for each commit of the state, are signed. */
+/* How many of 1,000 requests, 25 ms apart, are signed. */
 static unsigned signed_of_1000(uint64_t each_takes_us)
 {
 	static struct node n;
@@ -50,7 +50,7 @@ static unsigned signed_of_1000(uint64_t each_takes_us)
 	for (int i = 0; i < 1000; i++) {
 		count += node_sign_tree_head(&n, &head,
 			     "2026-01-01T00:00:00.000Z", sig, NULL) == E_OK;
-		now_us += NODE_COMMIT_MS * 1000ULL;
+		now_us += 25000;
 	}
 	return count;
 }
