@@ -344,8 +344,7 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 	time_text_s(words, l->recovery.last_time_ms / 1000);
 	buf_printf(&text,
 	    "Repeat the revocations and other operator commands since %s%s.",
-	    words,
-	    keeps_journal(l) ? ", unless quorate audit shows them" : "");
+	    words, keeps_journal(l) ? ", unless quorate audit shows them" : "");
 	add_step(steps, &text);
 	add_shared_steps(l, steps, &text);
 	add_data_steps(l, steps, &text);
