@@ -82,6 +82,7 @@ expect 1 "--timeout ends the wait for a node that is down" "after [2-9] s .*$(at
 	q revoke shop/bag --wait all --timeout 2s --server "$(at east)"
 node_start south
 must "south is back" heal
+merged_ms=$(now_ms)
 expect 2 "--timeout needs --wait" 'timeout needs --wait all' q revoke shop/jar --timeout 5s
 expect 2 "and a duration" 'expected a duration' q revoke shop/jar --wait all --timeout soon
 
@@ -100,6 +101,9 @@ check "south, which issued nothing, says so with a new CRL" wait_for 20 has_crl_
 must "west issues offline a last time" cut_and_issue pot
 node_kill west
 must "it is lost and removed" wait_for 30 q member remove west --server "$(at east)"
+# The log rounds the time of a merge up by MERGED_STEP_MS, and takes any record until then for a merged one.
+is_past_merge() { (($(now_ms) > merged_ms + 10000)); }
+must "the last merge is over by the log's count" wait_for 15 is_past_merge
 must "east issues to that workload" issue new east shop pot
 check "a certificate that west never saw is refused for certain" json_of '.enforcement | all(.refuses)' \
 	revoke "$(serial new)" --wait all
