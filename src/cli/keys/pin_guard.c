@@ -128,6 +128,7 @@ void pin_guard_end(struct pin *p, enum pin_result result, const char *why)
 		p->proven = true;
 		memcpy(guard->accepted, f->id, sizeof(f->id));
 		f->count = 0;
+		pin_record_accept(&p->route);
 	} else if (result != PIN_UNTRIED) {
 		note_failure(f, why);
 	}

@@ -75,15 +75,32 @@ bool pin_record_find(const struct pin_route *r, char why[PIN_WHY_MAX])
 	return found;
 }
 
-void pin_record_add(const struct pin_route *r, const char *why)
+static enum code put(const struct pin_route *r, const char *why, struct err *e)
 {
 	char dir[PATH_MAX], path[PATH_MAX];
+	enum code rc = make_folder(dir, e);
+
+	if (rc == E_OK)
+		rc = path_of(r, dir, path, e);
+	return rc == E_OK ? fs_write(path, span_str(why), 0600, e) : rc;
+}
+
+/* The record of the device's latest login, wherever that PIN came from. */
+static struct pin_route latest_of(const struct pin_route *r)
+{
+	struct pin_route latest = {.version = "latest"};
+
+	memcpy(latest.device, r->device, sizeof(latest.device));
+	return latest;
+}
+
+void pin_record_add(const struct pin_route *r, const char *why)
+{
+	struct pin_route latest = latest_of(r);
 	struct err e = {0};
 
-	if (r->version[0] == '\0' ||
-	    (make_folder(dir, &e) == E_OK &&
-		path_of(r, dir, path, &e) == E_OK &&
-		fs_write(path, span_str(why), 0600, &e) == E_OK))
+	(void)!put(&latest, why, NULL);
+	if (r->version[0] == '\0' || put(r, why, &e) == E_OK)
 		return;
 	(void)err_wrap(&e, e.code,
 	    "warning: the next run will present the refused PIN again, so "
@@ -91,18 +108,20 @@ void pin_record_add(const struct pin_route *r, const char *why)
 	output_error(stderr, e.text);
 }
 
-static enum code stop_at_device(void *device, struct fs_entry f, struct err *e)
+void pin_record_accept(const struct pin_route *r)
 {
-	(void)e;
-	return strncmp(f.name, device, strlen(device)) == 0 ? E_EXISTS : E_OK;
+	struct pin_route latest = latest_of(r);
+	char dir[PATH_MAX], path[PATH_MAX];
+
+	if (folder(dir, NULL) == E_OK &&
+	    path_of(&latest, dir, path, NULL) == E_OK)
+		(void)unlink(path);
 }
 
-bool pin_record_is_clean(const struct pin_route *r)
+bool pin_record_was_refused(const struct pin_route *r)
 {
-	struct pin_route own = *r;
-	char dir[PATH_MAX];
+	struct pin_route latest = latest_of(r);
+	char why[PIN_WHY_MAX];
 
-	return r->version[0] != '\0' && make_folder(dir, NULL) == E_OK &&
-	       access(dir, W_OK) == 0 &&
-	       fs_list(dir, stop_at_device, own.device, NULL) == E_OK;
+	return pin_record_find(&latest, why);
 }

@@ -27,8 +27,10 @@ void pin_record_version(struct pin_route *r, const char *file);
 bool pin_record_find(const struct pin_route *r, char why[PIN_WHY_MAX]);
 /* Warns on standard error if it cannot write. */
 void pin_record_add(const struct pin_route *r, const char *why);
-/* True: a refusal would have left a record, and the device has none, also for
- * another version, which may have had the same PIN. */
-bool pin_record_is_clean(const struct pin_route *r);
+/* The device has accepted a PIN.  The records of files stay. */
+void pin_record_accept(const struct pin_route *r);
+/* True: the device has refused a PIN from any source, and accepted none since.
+ */
+bool pin_record_was_refused(const struct pin_route *r);
 
 #endif

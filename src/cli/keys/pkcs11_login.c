@@ -85,7 +85,7 @@ static bool may_have_last_try(const struct pkcs11_session *s)
 {
 	return !pin_guard_is_of_node() &&
 	       (s->typed || s->pin.proven ||
-		   pin_record_is_clean(&s->pin.route));
+		   !pin_record_was_refused(&s->pin.route));
 }
 
 static enum code check_pin(

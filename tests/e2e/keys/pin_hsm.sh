@@ -41,12 +41,16 @@ expect 1 "an empty PIN is refused" 'PIN is empty' alice pin-value=
 logins 0 "it costs no try"
 
 faults final
-expect 1 "a PIN that may have used the other tries does not get the last" FINAL_TRY alice pin-value=000000
+expect 0 "a script gets the last try if others have used the rest" 'warning: .*one more wrong PIN' alice pin-value=$pin
+faults
+expect 1 "its own PIN is refused" CKR_PIN_INCORRECT alice pin-value=000000
+faults final
+expect 1 "then it does not get the last try" FINAL_TRY alice pin-value=000000
 echo 000000 >"$T/rewritten"
-expect 1 "nor does a file, after another one was refused" FINAL_TRY alice "pin-source=$T/rewritten"
+expect 1 "nor does a file, which may have the same PIN" FINAL_TRY alice "pin-source=$T/rewritten"
 logins 0 "neither is presented"
-XDG_STATE_HOME=$T/clean expect 0 "without any refusal a file gets it, with a warning" 'warning: .*one more wrong PIN' alice "pin-source=$T/hers"
 expect 0 "a person gets it, with a warning" 'warning: .*one more wrong PIN' alice '' typing 0 $pin
+expect 0 "and after that login a file does" 'warning: .*one more wrong PIN' alice "pin-source=$T/hers"
 
 faults vague counts
 expect 1 "a login fails without a cause, and the HSM counts it" CKR_FUNCTION_FAILED alice "pin-source=$T/hers"
