@@ -221,6 +221,26 @@ static void print_as_server(
 	cutoff_free(&known);
 }
 
+/* The command revokes a cluster, and all clusters but that one refuse it. */
+static bool lags_alone(const struct session *s, const struct revoke_answer *r)
+{
+	const json_t *rows = s->change->reach.enforcement, *row;
+	const struct ca_revoke *block = block_of(r);
+	size_t i;
+
+	if (block == NULL || block->by != CA_REVOKE_CLUSTER ||
+	    count_rows(s, accepts_server) > 0 || unjudged(s) != NULL)
+		return false;
+	json_array_foreach(rows, i, row)
+	{
+		if (span_eq(json_text(row, "cluster"), block->what)
+			? !lags(row)
+			: !refuses(row))
+			return false;
+	}
+	return json_array_size(rows) > 1 && count_rows(s, lags) == 1;
+}
+
 static void print_enforcement(
     FILE *f, struct session *s, const struct revoke_answer *r)
 {
@@ -232,6 +252,11 @@ static void print_enforcement(
 	    r->commands->u.revoke.by == CA_REVOKE_SERIAL) {
 		(void)fputs(", and every cluster refuses it. A renewal of it "
 			    "that was issued offline may still be accepted",
+		    f);
+	} else if (lags_alone(s, r)) {
+		(void)fputs(", and every other cluster refuses its new "
+			    "connections. Its own pods may still accept each "
+			    "other",
 		    f);
 	} else if (count_rows(s, lags) > 0) {
 		print_lagging(f, s);

@@ -506,8 +506,11 @@ static bool removes(const struct ca_envelope *env, uint64_t node)
 static void print_removed(
     FILE *f, const struct recovery *r, const struct ca_envelope *env)
 {
-	(void)fputs("These nodes are removed. Sign only if they are lost or "
-		    "stopped for good, or there will be two CAs:\n",
+	(void)fputs(env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER
+			? "These nodes are removed. Sign only if they are "
+			  "stolen, lost or stopped for good:\n"
+			: "These nodes are removed. Sign only if they are lost "
+			  "or stopped for good, or there will be two CAs:\n",
 	    f);
 	for (size_t i = 0; i < r->view->nodes_n; i++) {
 		const struct ca_node *n = &r->view->nodes[i];
