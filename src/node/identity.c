@@ -21,7 +21,8 @@
 #include "pki/pki.h"
 
 #define LOOK_S 1
-/* Each attempt to make keys logs in anew, and a wrong PIN may be why it fails. */
+/* Whatever makes it fail, each attempt logs in to the HSM anew, perhaps with a
+ * wrong PIN, and may leave keys there. */
 #define HSM_TRIES 2
 #define HSM_PAUSE_S 300
 
@@ -40,9 +41,10 @@ static enum code look(struct identity *i, json_t **secret,
 	enum code rc = asker_get(
 	    i->asker, "secrets", i->config->kubernetes_identity, secret, e);
 
-	if (rc == E_OK)
-		rc = json_base64_take(
-		    json_object_get(*secret, "data"), "token", &text, e);
+	if (rc != E_OK)
+		return rc;
+	rc = json_base64_take(
+	    json_object_get(*secret, "data"), "token", &text, e);
 	if (rc == E_OK)
 		rc = join_token_parse(buf_span(&text), token, e);
 	if (rc == E_INVAL)
