@@ -39,6 +39,7 @@ for c in primary remote; do
 done
 expect 6 "the plan states what the mesh's settings cost" 'drain its inbound' apply --dry-run
 expect 6 "the nodes are installed, and bob is asked" 'Waiting: 1 of bob, dave must sign approval.pem' installing typed 'installs the nodes'
+must "the seal keys are saved" typed seal.key
 expect 1 "carol is told who signs" 'carol is not an administrator' as carol typed 'quorate sign' 's/ --yes//'
 expect 0 "bob is told that the result matches his file" 'matches quorate.yaml, and has no other operator' as bob typed 'quorate sign'
 cp "$T/said" "$T/signed"
@@ -70,6 +71,7 @@ same "a save of the standby's files that fails is not called done" 'do blocked' 
 	"$(apply -o json 2>/dev/null | jq -r '[.steps[] | select(.step == "standby").state] | join(" ")')"
 rm "$T/reader/saved"
 expect 0 "doctor finds nothing, and the standby's files are saved" 'matches quorate.yaml' typed 'checks the mesh'
+must "the backup job is started" typed first-backup
 check "they have the primary's policies" grep PeerAuthentication "$T/reader/saved/remote/mesh.json"
 expect 0 "a dry run finds no drift" 'matches quorate.yaml' apply --dry-run
 check "the repository has no private key" no_match -rl 'PRIVATE KEY' "$T/reader"/{quorate.yaml,keys,pki,rendered,saved}

@@ -30,8 +30,10 @@ END
 
 served() { key_calls "$1" "$till"; } # account
 denied() { fails_with 'RBAC: access denied' served "$1"; }
-denied_by_till() {
-	on_call denied.jq "s|^kubectl.*config_dump|ip netns exec pod-$till curl -sS http://127.0.0.1:15000/config_dump|"
+denied_by_till() { # by the runbook's filter, with which the file for scripts must agree
+	ip netns exec "pod-$till" curl -sS http://127.0.0.1:15000/config_dump >"$T/dump" &&
+		on_call config_dump "s|^kubectl.*config_dump|cat $T/dump|" >"$T/denied" &&
+		jq -rf "$ROOT/deploy/istio/denied.jq" "$T/dump" | cmp - "$T/denied" && cat "$T/denied"
 }
 plain_text() { curl -sS --fail --max-time 5 "http://$till:8000/"; }
 configures_till() { # cluster: its istiod does

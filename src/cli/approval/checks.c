@@ -266,7 +266,8 @@ static enum code check_upstream(const struct step *t, struct err *e)
 
 static enum code check_takeover(const struct step *t, struct err *e)
 {
-	const struct rotation_gate gate = {t->s, t->c->force, t->k->wait_s};
+	const struct rotation_gate gate = {
+	    .s = t->s, .force = t->c->force, .wait_s = t->k->wait_s};
 
 	return rotation_other_root(t->was) != NULL
 		   ? rotation_check_takeover(&gate, e)
@@ -290,7 +291,8 @@ static enum code check_cross(const struct step *t, struct err *e)
 static enum code check_bundle(const struct step *t, struct err *e)
 {
 	static const struct ca_bundle none;
-	const struct rotation_gate gate = {t->s, t->c->force, t->k->wait_s};
+	const struct rotation_gate gate = {
+	    .s = t->s, .force = t->c->force, .wait_s = t->k->wait_s};
 	const struct ca_bundle *b = &t->c->u.set_trust_bundle;
 	const struct ca_bundle *had = rotation_other_root(t->was);
 

@@ -46,7 +46,7 @@ enum code review_own(struct session *s, const struct ca_admin *commands,
 	s->change->values = values_of(s, &k);
 	rc = checks_run(s, &k, e);
 	if (rc == E_OK && for_approval && !s->change->only_requests &&
-	    json_array_size(s->change->values) > 0) {
+	    changes_are_shown(s->change->values)) {
 		(void)fputs("After approval:\n", output_later(s->err));
 		changes_print(output_later(s->err), s->change->values);
 	}

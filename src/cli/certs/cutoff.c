@@ -11,6 +11,7 @@
 #include "ca/model/scopes.h"
 #include "cli/certs/cert_pages.h"
 #include "cli/certs/certs.h"
+#include "cli/certs/stranded.h"
 #include "cli/certs/target.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
@@ -28,6 +29,7 @@ struct reading {
 	const struct ca_view *dropping;
 	/* With or without that: only certificates from before then count. */
 	uint64_t before_ms;
+	bool skips_mesh;
 	const struct ca_cluster *had, *has; /* for a change of a cluster */
 };
 
@@ -188,7 +190,8 @@ static enum code note(struct reading *q, const json_t *cert, struct err *e)
 
 	/* A node replaces its own API certificate. */
 	if (has(cert, "profile", span_str("node")) ||
-	    has(cert, "state", span_str("expired")) || !is_affected(q, cert))
+	    has(cert, "state", span_str("expired")) || !is_affected(q, cert) ||
+	    (q->skips_mesh && cutoff_is_of_mesh(cert)))
 		return E_OK;
 	if (time_read(json_text(cert, "not_after"), &end_ms) &&
 	    end_ms / 1000 > q->found->until_s)
@@ -220,6 +223,38 @@ static enum code read_selection(struct reading *q, struct session *s,
 	q->found->applies = true;
 	q->found->partial |= partial;
 	return rc;
+}
+
+static bool would_strand(const void *q, const json_t *cert)
+{
+	return is_affected(q, cert) &&
+	       !json_is_true(json_object_get(cert, "issuer_revoked"));
+}
+
+/* For a step of a root rotation.  People restart their pods before they force
+ * one, so only the newest certificate of a pod counts, while the pod runs. */
+static enum code read_pods(struct reading *q, struct session *s, struct err *e)
+{
+	struct cutoff *c = q->found;
+	json_t *pods, *pod;
+	size_t i;
+	enum code rc = stranded_if(s, would_strand, q, &pods, e);
+
+	if (rc != E_OK && rc != E_EXHAUSTED) /* the next reading notes that */
+		return rc;
+	json_array_foreach(pods, i, pod)
+	{
+		bool replaced = json_is_true(json_object_get(pod, "replaced"));
+
+		c->replaced += replaced;
+		c->certs += !replaced;
+		if (!replaced &&
+		    json_object_set_new(c->holders,
+			output_string(pod, "workload"), json_true()) != 0)
+			return err_nomem(e);
+	}
+	q->skips_mesh = true;
+	return read_selection(q, s, &(struct ca_select){0}, e);
 }
 
 /* ---- Each kind of command ---- */
@@ -318,7 +353,7 @@ static enum code count_bundle(struct cutoff *out, struct session *s,
 	    own == NULL || own->certs_n == 0 || own->of != CA_BUNDLE_LAST)
 		return E_OK;
 	q.before_ms = own->changed_ms;
-	return read_selection(&q, s, &(struct ca_select){0}, e);
+	return read_pods(&q, s, e);
 }
 
 static enum code count_takeover(struct cutoff *out, struct session *s,
@@ -332,7 +367,7 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 		return E_OK;
 	out->effect = CUTOFF_LACKS_ROOT;
 	q.before_ms = next->changed_ms;
-	return read_selection(&q, s, &(struct ca_select){0}, e);
+	return read_pods(&q, s, e);
 }
 
 static enum code count_cluster(struct cutoff *out, struct session *s,
@@ -483,7 +518,8 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 		return;
 	}
 	if (json_object_size(c->holders) == 0) {
-		if (c->effect == CUTOFF_STOPS || c->partial)
+		if (c->effect == CUTOFF_STOPS ||
+		    c->effect == CUTOFF_LACKS_ROOT || c->partial)
 			print_none(f, s, c, command);
 		return;
 	}
@@ -533,10 +569,16 @@ static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
 		    f);
 		output_text(f, why.text);
 		(void)fputs(".\n", f);
-	} else if (c.applies &&
-		   (also_none || c.certs > 0 || c.unlogged || c.partial)) {
+	} else if (c.applies && (also_none || c.certs + c.replaced > 0 ||
+				    c.unlogged || c.partial)) {
 		print_result(f, s, &c, commands);
 	}
+	if (c.replaced > 0)
+		(void)fprintf(f,
+		    "That leaves out %llu pod%s that seem%s to be replaced, "
+		    "because as many new ones have certificates.\n",
+		    (unsigned long long)c.replaced, c.replaced == 1 ? "" : "s",
+		    c.replaced == 1 ? "s" : "");
 	cutoff_free(&c);
 }
 

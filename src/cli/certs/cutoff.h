@@ -23,6 +23,7 @@ struct cutoff {
 	/* A restarted pod would get another issuer's certificate, or none. */
 	bool restartable, unserved;
 	uint64_t certs;
+	uint64_t replaced; /* pods that do not count, because they seem gone */
 	uint64_t revoked_before; /* unexpired ones that they also name */
 	uint64_t until_s;        /* when the last of both expires */
 	json_t *holders;         /* {NAME: true}: workloads, or other names */

@@ -15,8 +15,10 @@ struct reading {
 	 * oldest certificate and of its newest good one, and the row of its
 	 * newest bad one. */
 	json_t *workloads;
-	bool partial;    /* some certificates were not read */
-	bool of_removed; /* it looks for those of removed nodes instead */
+	bool partial;        /* some certificates were not read */
+	bool of_removed;     /* it looks for those of removed nodes instead */
+	stranded_test *test; /* or for those that pass it, without a status */
+	const void *arg;
 };
 
 static bool is_before(const char *a, const char *b)
@@ -116,6 +118,8 @@ static bool is_bad_issuer(const struct reading *q, const json_t *crl)
 
 static bool is_bad(const struct reading *q, const json_t *cert)
 {
+	if (q->test != NULL)
+		return q->test(q->arg, cert);
 	if (q->of_removed)
 		return is_bad_issuer(
 		    q, output_find(json_object_get(q->status, "crls"), "key_id",
@@ -129,7 +133,8 @@ static bool is_bad(const struct reading *q, const json_t *cert)
 static bool was_forced(const struct reading *q)
 {
 	return !q->of_removed &&
-	       (output_string(q->status, "untrusted_before")[0] != '\0' ||
+	       (q->test != NULL ||
+		   output_string(q->status, "untrusted_before")[0] != '\0' ||
 		   output_string(q->status, "lacks_root_before")[0] != '\0');
 }
 
@@ -306,6 +311,15 @@ enum code stranded_find(
 	return find(s,
 	    (struct reading){.status = status, .workloads = json_object()}, out,
 	    e);
+}
+
+enum code stranded_if(struct session *s, stranded_test *test, const void *arg,
+    json_t **out, struct err *e)
+{
+	return find(s,
+	    (struct reading){
+		.test = test, .arg = arg, .workloads = json_object()},
+	    out, e);
 }
 
 json_t *stranded_unrevocable(struct session *s, const json_t *status)

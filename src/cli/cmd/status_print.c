@@ -243,7 +243,7 @@ static void print_alarms(FILE *f, const json_t *o, bool all)
 }
 
 /* A new replica looks like the replacement of an old one. */
-static void print_replaced(FILE *f, const json_t *rows, bool all)
+static void print_replaced(FILE *f, const json_t *rows)
 {
 	size_t n = json_array_size(rows);
 
@@ -253,8 +253,6 @@ static void print_replaced(FILE *f, const json_t *rows, bool all)
 	    "\n%zu pod%s that needed a new certificate seem%s to be replaced. "
 	    "To make sure, run quorate doctor.\n",
 	    n, n == 1 ? "" : "s", n == 1 ? "s" : "");
-	if (all)
-		stranded_print(f, rows);
 }
 
 static void print_pods(FILE *f, const json_t *rows, bool all)
@@ -379,9 +377,8 @@ void status_print(FILE *f, json_t *o, bool all)
 	print_not_asked(f, json_object_get(o, "not_asked"));
 	print_pods(
 	    f, json_object_get(json_object_get(o, "cut_off"), "pods"), all);
-	print_replaced(f,
-	    json_object_get(json_object_get(o, "cut_off"), "probably_replaced"),
-	    all);
+	print_replaced(f, json_object_get(json_object_get(o, "cut_off"),
+			      "probably_replaced"));
 	print_unrenewed(f, o);
 	print_alarms(f, o, all);
 	print_held(f, o);

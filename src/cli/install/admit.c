@@ -278,8 +278,8 @@ static void tell_drift(struct admission *m)
 {
 	for (size_t i = 0; i < json_array_size(m->now.drift); i++)
 		install_say(m->in, STEP_ASK,
-		    "change the file or the trust domain, because apply only "
-		    "adds: %s",
+		    "apply removes and resets nothing by itself, so make the "
+		    "file and the trust domain agree. %s",
 		    json_string_value(json_array_get(m->now.drift, i)));
 }
 

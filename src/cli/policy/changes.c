@@ -251,12 +251,27 @@ static const struct field_words *words_for(const char *field)
 	return NULL;
 }
 
+static bool is_shown(const char *line)
+{
+	const struct field_words *w = words_for(strchr(line, ':'));
+
+	return w == NULL || w->shown != NULL;
+}
+
+bool changes_are_shown(const json_t *lines)
+{
+	for (size_t i = 0; i < json_array_size(lines); i++)
+		if (is_shown(json_string_value(json_array_get(lines, i))))
+			return true;
+	return false;
+}
+
 static void print_line(FILE *f, const char *line)
 {
 	const char *colon = strchr(line, ':');
 	const struct field_words *w = words_for(colon);
 
-	if (w != NULL && w->shown == NULL)
+	if (!is_shown(line))
 		return;
 	if (w != NULL) {
 		fprintf(f, "%.*s%s", (int)(colon - line), line, w->shown);

@@ -22,6 +22,8 @@ bool changes_is_set(const json_t *v);
 /* Appends a blank, and so many seconds as an option takes them. */
 void changes_duration(struct buf *out, long long s);
 void changes_print(FILE *f, const json_t *lines);
+/* False: changes_print() would name no change. */
+bool changes_are_shown(const json_t *lines);
 /* The same without the lines that say only that an object is new or removed. */
 void changes_print_values(FILE *f, const json_t *lines);
 /* "SUBJECT is changed." and the values.  lines NULL: they are not known. */

@@ -414,6 +414,29 @@ static bool has_new_backup(struct session *s)
 	       json_is_false(json_object_get(status, "last_backup_outdated"));
 }
 
+/* Where the previous key is still trusted after the last step. */
+static void tell_remains(const struct rotation *r, const struct ca_view *v)
+{
+	uint64_t dropped_ms = ca_roots_settled_ms(v);
+	char when[32];
+
+	if (dropped_ms > clock_unix_ms())
+		fprintf(r->a->out,
+		    "Running proxies trust it until they renew, by %s. If its "
+		    "key is compromised, restart all pods and gateways now.\n",
+		    time_said(when, dropped_ms / 1000));
+	if (r->gate.force)
+		fputs("quorate status lists the pods that are cut off.\n",
+		    r->a->out);
+	if (v->upstream.certs_n > 0)
+		fprintf(r->a->out,
+		    "If the previous key had a corporate certificate, have the "
+		    "corporate CA revoke that.%s\n",
+		    ca_upstream_anchors(&v->upstream)
+			? " Until then, peers that check no CRLs trust it."
+			: "");
+}
+
 static enum code say(
     struct rotation *r, int step, const char *text, struct err *e)
 {
@@ -439,14 +462,8 @@ static enum code say(
 		    step, "steps", 3, "next_ms", (json_int_t)next_ms, "chain",
 		    corporate_json(u));
 	fprintf(r->a->out, "Step %d of 3: %s\n", step, text);
-	if (step == 3 && r->gate.force)
-		fputs("quorate status lists the pods that must restart.\n",
-		    r->a->out);
-	if (step == 3 && r->gate.force && ca_upstream_anchors(u))
-		fputs("If the previous key is compromised, have the corporate "
-		      "CA revoke its certificate. Until then, peers that check "
-		      "no CRLs trust it.\n",
-		    r->a->out);
+	if (step == 3)
+		tell_remains(r, v);
 	corporate_print(r->a->out, u);
 	if (step == 2 || (step == 3 && !has_new_backup(r->s)))
 		fputs("The new root's key cannot restore earlier backups.\n"
@@ -474,7 +491,8 @@ static bool only_names_key(const char *key_dir)
 static enum code finish(struct rotation *r, struct err *e)
 {
 	enum code rc = say(r, 3,
-	    "the previous root is no longer trusted. The rotation is complete.",
+	    "the rotation is complete, and the trust bundle no longer has the "
+	    "previous root.",
 	    e);
 
 	if (rc == E_OK && !datadir_has(r->s->key_dir, LAST_KEY))
@@ -616,7 +634,8 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 		rc = session_open(&r.s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK) {
 		r.s->change->repeats = true;
-		r.gate = (struct rotation_gate){r.s, cli_flag(a, "--force"), ROTATION_WAIT_S};
+		r.gate = (struct rotation_gate){
+		    r.s, cli_flag(a, "--force"), ROTATION_WAIT_S, true};
 		rc = go_on(&r, e);
 	}
 	root_next_free(&r.next);

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "ca/model/endpoint.h"
+#include "cli/certs/cutoff.h"
 #include "cli/change/change.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/roots/last_issued.h"
@@ -104,6 +105,38 @@ uint64_t rotation_replaced_ms(const struct ca_view *v, uint64_t node)
 
 /* ---- What a step waits for ---- */
 
+/* Only true while every node publishes the current roots. */
+static void tell_cost_of_force(
+    FILE *f, struct session *s, const struct ca_view *v)
+{
+	const struct ca_bundle *other = rotation_other_root(v);
+	struct ca_admin step = {.kind = CA_ADMIN_SET_TRUST_BUNDLE,
+	    .u.set_trust_bundle.trust_domain = buf_span(&s->trust_domain)};
+	uint64_t now_ms = clock_unix_ms(), loaded_ms;
+	char when[32];
+
+	if (other == NULL)
+		return;
+	if (other->of == CA_BUNDLE_NEXT)
+		step = (struct ca_admin){.kind = CA_ADMIN_SET_ROOT};
+	loaded_ms = other->changed_ms + v->policy.issuer_settle_ms;
+	if (other->of == CA_BUNDLE_NEXT && now_ms < loaded_ms) {
+		time_text_from(when, loaded_ms / 1000 + 1, now_ms / 1000);
+		(void)fprintf(f,
+		    "Do not add --force yet, because proxies may lack the new "
+		    "root's CRL. They will have it %s.\n",
+		    when);
+	} else if (other->of == CA_BUNDLE_NEXT && !pki_needs_both_anchors(v)) {
+		(void)fputs("With --force, this step cuts off no workload, "
+			    "because the previous root has cross-certified the "
+			    "new one.\n",
+		    f);
+	} else {
+		(void)fputs("If you add --force now:\n", f);
+		cutoff_tell(f, s, &step, 1);
+	}
+}
+
 /* Every node publishes these roots, and every workload has renewed since: some
  * take new roots only then. */
 static enum code check_evidence(const struct rotation_gate *g, struct err *e)
@@ -125,10 +158,12 @@ static enum code check_evidence(const struct rotation_gate *g, struct err *e)
 	if (now_ms >= from_ms)
 		return E_OK;
 	time_text_from(when, from_ms / 1000 + 1, now_ms / 1000);
+	if (g->advises)
+		tell_cost_of_force(output_later(g->s->err), g->s, v);
 	return err_set(e, E_CONFLICT,
 	    "every node publishes the roots, but workloads load them only when "
 	    "they renew; the last one will have renewed %s. Run this command "
-	    "again then (--force cuts off workloads that have not renewed)",
+	    "again then, or see docs/how-to/rotate-root.md#rotate-quickly",
 	    when);
 }
 

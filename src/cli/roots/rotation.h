@@ -33,6 +33,7 @@ struct rotation_gate {
 	struct session *s;
 	bool force;
 	unsigned wait_s; /* for the nodes to publish the roots */
+	bool advises;    /* an early step says what --force would cost */
 };
 
 /* May the next root take over (step 2), or the previous one go (step 3)?

@@ -39,6 +39,7 @@ for who in alice bob carol dave; do must "$who makes a key" as $who typed 'opera
 expect 6 "the first run writes a request" 'the corporate CA must sign' typed root-key-dir
 must "the company answers" company_takes_request
 expect 6 "the second installs the nodes" 'Waiting: 1 of bob, dave must sign' installing typed 'installs the nodes'
+must "the seal keys are saved" typed seal.key
 expect 0 "bob signs" 'matches quorate.yaml' as bob typed 'quorate sign'
 expect 6 "the third waits for Istio" 'install Istio in primary' typed 'submits the approval'
 must "carol completes her directory" as carol reader_runs 'quorate operator setup carol -f quorate.yaml'
@@ -57,6 +58,7 @@ must "and one in the remote" server_new remote till
 check "the primary calls the remote" wait_for 90 pod_calls primary cart till
 check "the remote calls the primary" wait_for 90 pod_calls remote till cart
 expect 0 "the last run finds no problem" 'corp.example matches quorate.yaml' typed 'checks the mesh'
+must "the backup job is started" typed first-backup
 for c in primary remote; do check "the $c's node was never restarted" never_restarted $c; done
 
 for who in pen ink; do must "the primary's node certifies $who" key_from primary $who; done
@@ -66,7 +68,8 @@ check "the server refuses it" wait_for 30 fails_with 'RBAC: access denied|certif
 check "and serves another" served ink
 check "every block of the page was run, in its order" all_typed "$TUTORIAL" 1.
 
-must "the backup job is started" ours remote create job now --from=cronjob/quorate-backup
-check "it saves a backup" ours remote wait --for=condition=Complete --timeout=120s job/now
+check "the job has saved a backup" ours remote wait --for=condition=Complete --timeout=120s job/first-backup
+expect 0 "the saved seal key could restore the remote's node" 'This seal key opens the copy' \
+	reader_runs 'quorate member restore remote --kube-context remote --seal-key ../remote-seal.key --dry-run'
 expect 0 "and nothing has drifted" 'matches quorate.yaml' apply --dry-run
 finish

@@ -18,7 +18,7 @@ declare -A SERVER=([primary]=cart [remote]=till) SERVER_AT=()
 served() { key_calls "$2" "${SERVER_AT[$1]}"; } # cluster account
 refused() { fails_with 'RBAC: access denied|certificate revoked' served "$@"; }
 has_rule() { # cluster account
-	on_call denied.jq "s/remote/$1/; s/till/${SERVER[$1]}/" | grep -Fx "$(identity shop "$2")"
+	on_call config_dump "s/remote/$1/; s/till/${SERVER[$1]}/" | grep -Fx "$(identity shop "$2")"
 }
 
 # The answers are in $T/ACCOUNT-PORT.
@@ -124,7 +124,7 @@ must "the link is cut" link_cut
 for c in primary remote; do must "the $c's node goes offline" wait_for 30 is_offline $c; done
 revoked jar 'remote: by CRL\.'
 is_stopped primary jar
-check "the remote's proxy lacks the rule" prints_no /jar on_call denied.jq
+check "the remote's proxy lacks the rule" prints_no /jar on_call config_dump
 standby_starts jar
 must "the link is back" link_heal
 check "the primary calls the remote while both istiods run" wait_for 90 pod_calls primary cart till
