@@ -380,7 +380,7 @@ void revoke_answer_print(
 		if (first->by == CA_REVOKE_MANY)
 			(void)fputs(block_of(r) != NULL
 					? " and blocked"
-					: " as of now, but not blocked",
+					: " as of now, without a block",
 			    f);
 		print_enforcement(f, s, r);
 		print_next(f, s, r);

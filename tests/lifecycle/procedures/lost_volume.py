@@ -1,6 +1,6 @@
 """docs/runbooks/lost-volume.md."""
 
-from ..commands import catch_up, change, do
+from ..commands import ROOT_KEY, catch_up, change, do
 from . import members, seal_key
 
 
@@ -43,4 +43,6 @@ def restore(w, node):
     w.model.restore_time = w.model.now()
     members.wait_until_ready(w, lost)
     members.wait_for_voters(w)
+    if w.model.long_lived and all(n is lost or n.witness for n in w.model.nodes):
+        change(w, "issuer", "share", *ROOT_KEY)  # no other node has held the shared key
     catch_up(w)
