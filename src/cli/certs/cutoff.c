@@ -148,6 +148,19 @@ static bool is_older(const json_t *cert, uint64_t than_ms)
 	       time_ms < than_ms;
 }
 
+/* That node may have missed the last step, and given out the former chain. */
+static bool is_from_offline(const json_t *cert)
+{
+	const json_t *offline = json_object_get(cert, "offline");
+
+	return offline != NULL && !json_is_null(offline);
+}
+
+static bool is_before_step(const struct reading *q, const json_t *cert)
+{
+	return is_older(cert, q->before_ms) || is_from_offline(cert);
+}
+
 static bool loses_renewal(const struct reading *q, const json_t *cert)
 {
 	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
@@ -162,12 +175,11 @@ static bool is_affected(const struct reading *q, const json_t *cert)
 	if (q->named != NULL)
 		return is_named(q->named, cert);
 	if (q->dropping != NULL)
-		return is_under_last_root(q, cert) ||
-		       is_older(cert, q->before_ms);
+		return is_under_last_root(q, cert) || is_before_step(q, cert);
 	if (q->had != NULL)
 		return cutoff_is_of_mesh(cert) && loses_renewal(q, cert);
 	return q->before_ms == 0 ||
-	       (cutoff_is_of_mesh(cert) && is_older(cert, q->before_ms));
+	       (cutoff_is_of_mesh(cert) && is_before_step(q, cert));
 }
 
 static enum code add_holder(struct cutoff *c, const json_t *cert, struct err *e)
@@ -236,13 +248,13 @@ static bool would_strand(const void *q, const json_t *cert)
 static enum code read_pods(struct reading *q, struct session *s, struct err *e)
 {
 	struct cutoff *c = q->found;
-	json_t *pods, *pod;
+	json_t *pod;
 	size_t i;
-	enum code rc = stranded_if(s, would_strand, q, &pods, e);
+	enum code rc = stranded_if(s, would_strand, q, &c->pods, e);
 
 	if (rc != E_OK && rc != E_EXHAUSTED) /* the next reading notes that */
 		return rc;
-	json_array_foreach(pods, i, pod)
+	json_array_foreach(c->pods, i, pod)
 	{
 		bool replaced = json_is_true(json_object_get(pod, "replaced"));
 
@@ -343,6 +355,19 @@ static enum code count_suspension(struct cutoff *out, struct session *s,
 	return select.issuers_n > 0 ? read_selection(&q, s, &select, e) : E_OK;
 }
 
+/* With a certificate from before then. */
+static bool has_delegate(const struct ca_view *v, uint64_t before_ms)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+
+	for (const struct ca_issuer *is = v->issuers;
+	     is < v->issuers + v->issuers_n; is++)
+		if (ca_is_delegated(is) && is->state != CA_ISSUER_REVOKED &&
+		    is->not_after_s >= now_s && is->added_ms < before_ms)
+			return true;
+	return false;
+}
+
 static enum code count_bundle(struct cutoff *out, struct session *s,
     const struct ca_view *v, const struct ca_bundle *b, struct err *e)
 {
@@ -352,6 +377,7 @@ static enum code count_bundle(struct cutoff *out, struct session *s,
 	if (b->certs_n > 0 || !span_eq(b->trust_domain, v->trust_domain) ||
 	    own == NULL || own->certs_n == 0 || own->of != CA_BUNDLE_LAST)
 		return E_OK;
+	out->delegated = has_delegate(v, own->changed_ms);
 	q.before_ms = own->changed_ms;
 	return read_pods(&q, s, e);
 }
@@ -362,8 +388,11 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 	const struct ca_bundle *next = ca_view_bundle(v, v->trust_domain);
 	struct reading q = {.found = out};
 
-	if (next == NULL || next->of != CA_BUNDLE_NEXT ||
-	    !pki_needs_both_anchors(v))
+	if (next == NULL || next->of != CA_BUNDLE_NEXT)
+		return E_OK;
+	out->delegated = has_delegate(v, UINT64_MAX);
+	out->applies |= out->delegated;
+	if (!pki_needs_both_anchors(v))
 		return E_OK;
 	out->effect = CUTOFF_LACKS_ROOT;
 	q.before_ms = next->changed_ms;
@@ -557,6 +586,29 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 				     : "");
 }
 
+void cutoff_print(FILE *f, struct session *s, const struct cutoff *c,
+    const struct ca_admin *command)
+{
+	bool one = c->replaced == 1;
+
+	if (json_object_size(c->holders) > 0 || c->partial ||
+	    (c->replaced == 0 && !c->delegated))
+		print_result(f, s, c, command);
+	if (c->replaced > 0)
+		(void)fprintf(f,
+		    "%llu %spod%s without a newer certificate seem%s to be "
+		    "replaced, but would be cut off if %s.\n",
+		    (unsigned long long)c->replaced,
+		    c->certs > 0 ? "more " : "", one ? "" : "s", one ? "s" : "",
+		    one ? "it still runs" : "they still run");
+	if (c->delegated)
+		(void)fputs(
+		    "The workloads of an istiod with a CA from the previous "
+		    "root may be cut off. The log does not have their "
+		    "certificates; see docs/how-to/delegate-to-istiod.md.\n",
+		    f);
+}
+
 static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
     size_t n, bool also_none)
 {
@@ -571,14 +623,8 @@ static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
 		(void)fputs(".\n", f);
 	} else if (c.applies && (also_none || c.certs + c.replaced > 0 ||
 				    c.unlogged || c.partial)) {
-		print_result(f, s, &c, commands);
+		cutoff_print(f, s, &c, commands);
 	}
-	if (c.replaced > 0)
-		(void)fprintf(f,
-		    "That leaves out %llu pod%s that seem%s to be replaced, "
-		    "because as many new ones have certificates.\n",
-		    (unsigned long long)c.replaced, c.replaced == 1 ? "" : "s",
-		    c.replaced == 1 ? "s" : "");
 	cutoff_free(&c);
 }
 

@@ -23,10 +23,13 @@ struct cutoff {
 	/* A restarted pod would get another issuer's certificate, or none. */
 	bool restartable, unserved;
 	uint64_t certs;
-	uint64_t replaced; /* pods that do not count, because they seem gone */
 	uint64_t revoked_before; /* unexpired ones that they also name */
 	uint64_t until_s;        /* when the last of both expires */
 	json_t *holders;         /* {NAME: true}: workloads, or other names */
+	/* For a step of a root rotation. */
+	json_t *pods;      /* of stranded_if(), and the session's */
+	uint64_t replaced; /* those that do not count, because they seem gone */
+	bool delegated;    /* an istiod has a CA of the previous root */
 };
 
 /* Counts what the session's node knows.  Free *out also after an error. */
@@ -34,6 +37,9 @@ enum code cutoff_count(struct cutoff *out, struct session *s,
     const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 void cutoff_free(struct cutoff *c);
 
+/* Says what cutoff_count() has found for commands that begin with that one. */
+void cutoff_print(FILE *f, struct session *s, const struct cutoff *c,
+    const struct ca_admin *command);
 /* Counts, and says the result; also that it is unknown.  Nothing for commands
  * that cut nobody off. */
 void cutoff_tell(

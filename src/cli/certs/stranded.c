@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/istiod_names.h"
 #include "cli/certs/cutoff.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -173,13 +174,24 @@ static const char *bad_time(const json_t *pod)
 	return output_string(json_object_get(pod, "bad"), "issued");
 }
 
+/* Nothing shows that a certificate without a pod or machine replaces another.
+ * A forecast assumes it only of istiod's, which a node renews in its Secret. */
+static const char *holder_of(const struct reading *q, const json_t *cert)
+{
+	return q->test == NULL || pod_of(cert)[0] != '\0' ||
+		       strcmp(output_string(cert, "profile"), ISTIOD_PROFILE) ==
+			   0
+		   ? pod_of(cert)
+		   : output_string(cert, "serial");
+}
+
 static bool note(struct reading *q, const json_t *cert)
 {
 	const char *time = output_string(cert, "time");
 	json_t *key = json_sprintf("%s/%s", output_string(cert, "cluster"),
 	    output_string(cert, "uri"));
-	json_t *pod =
-	    member(member(q->workloads, json_string_value(key)), pod_of(cert));
+	json_t *pod = member(
+	    member(q->workloads, json_string_value(key)), holder_of(q, cert));
 
 	json_decref(key);
 	if (json_object_get(pod, "first") == NULL ||

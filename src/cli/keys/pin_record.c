@@ -99,12 +99,12 @@ void pin_record_add(const struct pin_route *r, const char *why)
 	struct pin_route latest = latest_of(r);
 	struct err e = {0};
 
-	(void)!put(&latest, why, NULL);
-	if (r->version[0] == '\0' || put(r, why, &e) == E_OK)
+	if (put(&latest, why, &e) == E_OK &&
+	    (r->version[0] == '\0' || put(r, why, &e) == E_OK))
 		return;
 	(void)err_wrap(&e, e.code,
 	    "warning: the next run will present the refused PIN again, so "
-	    "correct the PIN file first; the refusal cannot be recorded");
+	    "correct it first; the refusal cannot be recorded");
 	output_error(stderr, e.text);
 }
 

@@ -76,6 +76,10 @@ const struct cli_command cli_root[] = {
 		"do not wait; workloads that have not renewed lose "
 		"connectivity",
 		CLI_PLAIN},
+	    {"--dry-run", NULL,
+		"change nothing; show the next step, when it is due, and whom "
+		"--force would cut off",
+		CLI_PLAIN},
 	    CLI_GROUP("New root key"),
 	    {"--root-key", "URI",
 		"keep the new root's key in an HSM (pkcs11:...) or KMS",

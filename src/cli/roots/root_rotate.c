@@ -13,6 +13,7 @@
 #include "cli/roots/root_next.h"
 #include "cli/roots/rotation.h"
 #include "cli/issuers/shared_cert.h"
+#include "cli/roots/rotation_preview.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/issuers/shared_issuer.h"
@@ -348,8 +349,7 @@ static enum code withdraw(struct rotation *r, struct err *e)
 
 static enum code end_last_root(struct rotation *r, struct err *e)
 {
-	const struct ca_admin end = {.kind = CA_ADMIN_SET_TRUST_BUNDLE,
-	    .u.set_trust_bundle.trust_domain = buf_span(&r->s->trust_domain)};
+	const struct ca_admin end = rotation_end_command(r->s);
 	const struct ca_view *v;
 	size_t n = 0;
 	enum code rc = rotation_check_end(&r->gate, e);
@@ -359,6 +359,13 @@ static enum code end_last_root(struct rotation *r, struct err *e)
 	if (r->gate.force)
 		cutoff_tell(r->a->err, r->s, &end, 1);
 	rotation_warn_backups(r->a->err, v);
+	if (rotation_other_root(v) != NULL &&
+	    rotation_other_root(v)->upstream.certs_n > 0)
+		fputs("After this step, have the corporate CA revoke the "
+		      "previous root's certificate. Until then, that key can "
+		      "sign certificates that verify under the corporate "
+		      "root.\n",
+		    r->a->err);
 	rc = retire(r, REPLACE, &n, e);
 	return rc == E_OK ? withdraw(r, e) : rc;
 }
@@ -414,27 +421,21 @@ static bool has_new_backup(struct session *s)
 	       json_is_false(json_object_get(status, "last_backup_outdated"));
 }
 
-/* Where the previous key is still trusted after the last step. */
 static void tell_remains(const struct rotation *r, const struct ca_view *v)
 {
-	uint64_t dropped_ms = ca_roots_settled_ms(v);
+	uint64_t renewed_ms = ca_roots_settled_ms(v);
 	char when[32];
 
-	if (dropped_ms > clock_unix_ms())
+	if (renewed_ms > clock_unix_ms())
 		fprintf(r->a->out,
-		    "Running proxies trust it until they renew, by %s. If its "
-		    "key is compromised, restart all pods and gateways now.\n",
-		    time_said(when, dropped_ms / 1000));
+		    "Running proxies keep their former roots until they renew, "
+		    "by %s. If the previous key is compromised, you are not "
+		    "done: see docs/how-to/rotate-root.md#if-the-root-key-is-"
+		    "compromised\n",
+		    time_said(when, renewed_ms / 1000));
 	if (r->gate.force)
 		fputs("quorate status lists the pods that are cut off.\n",
 		    r->a->out);
-	if (v->upstream.certs_n > 0)
-		fprintf(r->a->out,
-		    "If the previous key had a corporate certificate, have the "
-		    "corporate CA revoke that.%s\n",
-		    ca_upstream_anchors(&v->upstream)
-			? " Until then, peers that check no CRLs trust it."
-			: "");
 }
 
 static enum code say(
@@ -584,10 +585,8 @@ static enum code go_on(struct rotation *r, struct err *e)
 	own = rotation_other_root(v);
 	if (own == NULL)
 		return begin(r, e);
-	if (own->of == CA_BUNDLE_OTHERS)
-		return err_set(e, E_CONFLICT,
-		    "imported CAs are still trusted: finish the migration with "
-		    "`quorate root withdraw` first");
+	if ((rc = rotation_check_no_imports(v, e)) != E_OK)
+		return rc;
 	if (own->of == CA_BUNDLE_NEXT && own->upstream.certs_n > 0 &&
 	    cli_value(r->a, "--csr") != NULL &&
 	    cli_value(r->a, "--subject") == NULL)
@@ -634,9 +633,9 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 		rc = session_open(&r.s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK) {
 		r.s->change->repeats = true;
-		r.gate = (struct rotation_gate){
-		    r.s, cli_flag(a, "--force"), ROTATION_WAIT_S, true};
-		rc = go_on(&r, e);
+		r.gate = (struct rotation_gate){r.s, cli_flag(a, "--force"), ROTATION_WAIT_S};
+		rc = cli_flag(a, "--dry-run") ? rotation_preview(r.s, e)
+					      : go_on(&r, e);
 	}
 	root_next_free(&r.next);
 	return rc;

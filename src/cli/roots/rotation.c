@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "ca/model/endpoint.h"
-#include "cli/certs/cutoff.h"
 #include "cli/change/change.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/roots/last_issued.h"
@@ -25,9 +24,7 @@ const struct ca_bundle *rotation_other_root(const struct ca_view *v)
 	return b == NULL || b->certs_n == 0 ? NULL : b;
 }
 
-/* When other trust domains will have polled the next root's anchor, if that is
- * later than both now and after_ms.  Otherwise after_ms. */
-static uint64_t polled_ms(
+uint64_t rotation_polled_ms(
     struct session *s, const struct ca_view *v, uint64_t after_ms)
 {
 	const struct ca_bundle *own = rotation_other_root(v);
@@ -46,7 +43,7 @@ static uint64_t polled_ms(
 
 uint64_t rotation_next_step_ms(struct session *s, const struct ca_view *v)
 {
-	return polled_ms(s, v, ca_roots_settled_ms(v));
+	return rotation_polled_ms(s, v, ca_roots_settled_ms(v));
 }
 
 /* ---- The previous root's issuers ---- */
@@ -105,36 +102,29 @@ uint64_t rotation_replaced_ms(const struct ca_view *v, uint64_t node)
 
 /* ---- What a step waits for ---- */
 
-/* Only true while every node publishes the current roots. */
-static void tell_cost_of_force(
-    FILE *f, struct session *s, const struct ca_view *v)
+enum code rotation_check_no_imports(const struct ca_view *v, struct err *e)
 {
-	const struct ca_bundle *other = rotation_other_root(v);
-	struct ca_admin step = {.kind = CA_ADMIN_SET_TRUST_BUNDLE,
-	    .u.set_trust_bundle.trust_domain = buf_span(&s->trust_domain)};
-	uint64_t now_ms = clock_unix_ms(), loaded_ms;
-	char when[32];
+	const struct ca_bundle *own = rotation_other_root(v);
 
-	if (other == NULL)
-		return;
-	if (other->of == CA_BUNDLE_NEXT)
-		step = (struct ca_admin){.kind = CA_ADMIN_SET_ROOT};
-	loaded_ms = other->changed_ms + v->policy.issuer_settle_ms;
-	if (other->of == CA_BUNDLE_NEXT && now_ms < loaded_ms) {
-		time_text_from(when, loaded_ms / 1000 + 1, now_ms / 1000);
-		(void)fprintf(f,
-		    "Do not add --force yet, because proxies may lack the new "
-		    "root's CRL. They will have it %s.\n",
-		    when);
-	} else if (other->of == CA_BUNDLE_NEXT && !pki_needs_both_anchors(v)) {
-		(void)fputs("With --force, this step cuts off no workload, "
-			    "because the previous root has cross-certified the "
-			    "new one.\n",
-		    f);
-	} else {
-		(void)fputs("If you add --force now:\n", f);
-		cutoff_tell(f, s, &step, 1);
-	}
+	if (own == NULL || own->of != CA_BUNDLE_OTHERS)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "imported CAs are still trusted: finish the migration with "
+	    "`quorate root withdraw` first");
+}
+
+enum code rotation_await_roots(
+    struct session *s, unsigned wait_s, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	return everywhere_wait(s, v->trust_index, EVERYWHERE_ROOTS, wait_s,
+	    "every node must publish the current trust bundle before the next "
+	    "step",
+	    e);
 }
 
 /* Every node publishes these roots, and every workload has renewed since: some
@@ -144,22 +134,17 @@ static enum code check_evidence(const struct rotation_gate *g, struct err *e)
 	const struct ca_view *v;
 	uint64_t now_ms = clock_unix_ms(), from_ms;
 	char when[32];
-	enum code rc = session_seen(g->s, &v, e);
+	enum code rc;
 
-	if (rc != E_OK || g->force)
+	if (g->force)
+		return E_OK;
+	if ((rc = rotation_await_roots(g->s, g->wait_s, e)) != E_OK ||
+	    (rc = session_seen(g->s, &v, e)) != E_OK)
 		return rc;
-	rc = everywhere_wait(g->s, v->trust_index, EVERYWHERE_ROOTS, g->wait_s,
-	    "every node must publish the current trust bundle before the next "
-	    "step",
-	    e);
-	if (rc != E_OK || (rc = session_seen(g->s, &v, e)) != E_OK)
-		return rc; /* the wait has replaced the view */
 	from_ms = ca_roots_settled_ms(v);
 	if (now_ms >= from_ms)
 		return E_OK;
 	time_text_from(when, from_ms / 1000 + 1, now_ms / 1000);
-	if (g->advises)
-		tell_cost_of_force(output_later(g->s->err), g->s, v);
 	return err_set(e, E_CONFLICT,
 	    "every node publishes the roots, but workloads load them only when "
 	    "they renew; the last one will have renewed %s. Run this command "
@@ -172,7 +157,7 @@ static enum code check_polled(const struct rotation_gate *g, struct err *e)
 	const struct ca_view *v;
 	char when[32];
 	enum code rc = session_seen(g->s, &v, e);
-	uint64_t ms = rc == E_OK ? polled_ms(g->s, v, 0) : 0;
+	uint64_t ms = rc == E_OK ? rotation_polled_ms(g->s, v, 0) : 0;
 
 	if (ms == 0)
 		return rc;
@@ -247,6 +232,12 @@ enum code rotation_check_end(const struct rotation_gate *g, struct err *e)
 		clock_unix_ms(), &refusal))
 		return err_set(e, E_CONFLICT, "%s", refusal.why);
 	return E_OK;
+}
+
+struct ca_admin rotation_end_command(const struct session *s)
+{
+	return (struct ca_admin){.kind = CA_ADMIN_SET_TRUST_BUNDLE,
+	    .u.set_trust_bundle.trust_domain = buf_span(&s->trust_domain)};
 }
 
 bool rotation_is_ended_by(const struct ca_view *v, const struct ca_admin *c)

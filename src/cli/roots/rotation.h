@@ -10,6 +10,18 @@
 /* The next or previous root, or imported CAs; NULL: there are none. */
 const struct ca_bundle *rotation_other_root(const struct ca_view *v);
 uint64_t rotation_next_step_ms(struct session *s, const struct ca_view *v);
+/* When other trust domains will have polled the next root's anchor, if that is
+ * later than both now and after_ms.  Otherwise after_ms. */
+uint64_t rotation_polled_ms(
+    struct session *s, const struct ca_view *v, uint64_t after_ms);
+/* Step 3, without its signature; it borrows from s. */
+struct ca_admin rotation_end_command(const struct session *s);
+/* E_CONFLICT: a migration must end first. */
+enum code rotation_check_no_imports(
+    const struct ca_view *v, struct err *e) MUST_CHECK;
+/* Until every node publishes the current roots.  It replaces the view. */
+enum code rotation_await_roots(
+    struct session *s, unsigned wait_s, struct err *e) MUST_CHECK;
 
 /* What becomes of an issuer of the previous root. */
 enum fate {
@@ -33,7 +45,6 @@ struct rotation_gate {
 	struct session *s;
 	bool force;
 	unsigned wait_s; /* for the nodes to publish the roots */
-	bool advises;    /* an early step says what --force would cost */
 };
 
 /* May the next root take over (step 2), or the previous one go (step 3)?

@@ -93,7 +93,7 @@ first=(root rotate --chain next-chain.pem --crl next-crls.pem "${phrase[@]}")
 must "step 1" q "${first[@]}"
 q "${first[@]}" 2>repeated
 check "its repeat says only when to go on" grep '^quorate: every node publishes the roots' <(head -n 1 repeated)
-check "and whom --force would hurt" grep -z 'If you add --force now:.*new root: shop/cart and shop/till' repeated
+expect 0 "a dry run says whom --force would hurt" 'new root: shop/cart and shop/till' q root rotate --dry-run
 expect 0 "a forced step 2 says whom it hurts" 'before they could get the new root: shop/cart and shop/till' \
 	q root rotate --force "${phrase[@]}"
 transcript_soon status-lacks-root 0 status

@@ -86,24 +86,9 @@ gives "$(fields version ttl_default_s ttl_max_s renew_max_s \
 gives '.ttl_max_s == 43200' policy set --ttl-max 12h --ttl-default 12h \
 	--delegated-ttl 30d
 
-# As much of a cluster as the command asks for: its objects are files.
-mkdir "$T/kubectl"
-cat >"$T/kubectl/kubectl" <<'P'
-#!/bin/bash
-cd "$(dirname "$0")" || exit
-case $5 in # after --context C --namespace NS
-get) cat "$6-$7" 2>/dev/null || true ;;
-delete) rm -f "$6-$7" ;;
-create)
-	object=$(jq '.data = (.stringData | map_values(@base64))' "${6#--filename=}")
-	echo "$object" >"secret-$(jq -r .metadata.name <<<"$object")" ;;
-esac
-P
-chmod +x "$T/kubectl/kubectl"
-jq -n --arg yaml 'trust_domain: quorate.test
-cluster: east
-kubernetes: {identity: quorate-identity}' \
-	'{data: {"node.yaml": $yaml}}' >"$T/kubectl/configmap-quorate"
+# shellcheck source=tests/kubectl_stub.sh
+. "$ROOT/tests/kubectl_stub.sh"
+kubectl_stub_make east
 PATH=$T/kubectl:$PATH gives '.issuer == "east.istiod" and (.key_id | length) == 40 and has("not_after")' \
 	issuer delegate --kube-context east "${phrase[@]}"
 same "istiod has its CA" "secret-cacerts" "$(cd "$T/kubectl" && echo secret-*)"

@@ -43,6 +43,7 @@ logins 0 "it costs no try"
 faults final
 expect 0 "a script gets the last try if others have used the rest" 'warning: .*one more wrong PIN' alice pin-value=$pin
 faults
+XDG_STATE_HOME=/dev/null/state expect 1 "a refusal that leaves no record is a warning" 'cannot be recorded' alice pin-value=000000
 expect 1 "its own PIN is refused" CKR_PIN_INCORRECT alice pin-value=000000
 faults final
 expect 1 "then it does not get the last try" FINAL_TRY alice pin-value=000000
