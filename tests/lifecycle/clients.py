@@ -111,6 +111,9 @@ def est(w, c):
     cas = w.verifiers.parse(certificates(w.http(c.node, 8444, path + "cacerts")))
     # RFC 7030, section 4.1.3: a self-signed one is a trust anchor, and so no part of the chain.
     cas = [ca for ca in cas if ca.issuer not in ("", ca.key_id)]
+    last = w.model.last_root
+    if last and last.anchor == "own":  # the client has that root, and needs nothing above it
+        cas = [ca for ca in cas if ca.key_id != last.key_id]
     while above := [ca for ca in cas if ca.key_id == chain[-1].issuer and ca not in chain]:
         chain += above
     return "".join(x.pem for x in chain)
