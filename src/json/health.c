@@ -112,7 +112,12 @@ static void end_suspension(const struct verdict *v)
 
 static void start_voters(const struct verdict *v)
 {
-	if (v->f->away.n == 0)
+	if (v->f->away.n == 0 && v->f->not_asked > 0)
+		put(v, "next",
+		    "Start the node that did not answer, or repair the "
+		    "network. "
+		    "If a volume is lost, see " RUNBOOKS "lost-volume.md.");
+	else if (v->f->away.n == 0)
 		follow_alarm(v);
 	else if (v->f->to_start.n == 0)
 		end_suspension(v);

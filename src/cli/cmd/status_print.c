@@ -255,6 +255,17 @@ static void print_replaced(FILE *f, const json_t *rows)
 	    n, n == 1 ? "" : "s", n == 1 ? "s" : "");
 }
 
+static void print_root_removed(FILE *f, const json_t *o)
+{
+	if (output_string(o, "untrusted_before")[0] != '\0')
+		(void)fputs(
+		    "\nThe previous root was removed early, and proxies that "
+		    "have not renewed since then still trust it. See "
+		    "docs/how-to/rotate-root.md#if-the-root-key-is-"
+		    "compromised.\n",
+		    f);
+}
+
 static void print_pods(FILE *f, const json_t *rows, bool all)
 {
 	json_t *shown = json_array();
@@ -379,6 +390,7 @@ void status_print(FILE *f, json_t *o, bool all)
 	    f, json_object_get(json_object_get(o, "cut_off"), "pods"), all);
 	print_replaced(f, json_object_get(json_object_get(o, "cut_off"),
 			      "probably_replaced"));
+	print_root_removed(f, o);
 	print_unrenewed(f, o);
 	print_alarms(f, o, all);
 	print_held(f, o);

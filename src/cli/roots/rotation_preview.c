@@ -1,7 +1,9 @@
 #include "cli/roots/rotation_preview.h"
 
 #include "base/clock.h"
+#include "base/values.h"
 #include "cli/certs/cutoff.h"
+#include "cli/certs/stranded.h"
 #include "cli/roots/rotation.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -14,6 +16,7 @@ struct preview {
 	uint64_t force_ms; /* before then, --force can cut off more than pods */
 	struct ca_admin command;
 	struct cutoff cost;
+	bool lingers; /* proxies may still trust a root that was removed */
 };
 
 static const struct column pod_columns[] = {
@@ -33,6 +36,32 @@ static uint64_t announced_ms(struct session *s, const struct ca_view *v)
 	return rotation_polled_ms(s, v, ms + v->policy.issuer_settle_ms);
 }
 
+static bool is_before(const void *ms, const json_t *cert)
+{
+	uint64_t time_ms;
+
+	return time_read(json_text(cert, "time"), &time_ms) &&
+	       time_ms < *(const uint64_t *)ms;
+}
+
+/* A proxy drops a root only when it gets a certificate. */
+static enum code look_back(struct preview *p, struct session *s,
+    const struct ca_view *v, struct err *e)
+{
+	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
+	uint64_t removed_ms;
+	enum code rc;
+
+	p->lingers = own != NULL && clock_unix_ms() < ca_roots_settled_ms(v);
+	if (!p->lingers)
+		return E_OK;
+	removed_ms =
+	    own->changed_ms > v->merged_ms ? own->changed_ms : v->merged_ms;
+	if ((rc = rotation_await_roots(s, ROTATION_WAIT_S, e)) != E_OK)
+		return rc;
+	return stranded_if(s, is_before, &removed_ms, &p->cost.pods, e);
+}
+
 static enum code look(struct preview *p, struct session *s, struct err *e)
 {
 	const struct ca_issuer *left[SESSION_COMMANDS];
@@ -40,8 +69,10 @@ static enum code look(struct preview *p, struct session *s, struct err *e)
 	enum code rc = session_trust(s, &v, e);
 
 	p->step = 1;
-	if (rc != E_OK || rotation_other_root(v) == NULL)
+	if (rc != E_OK)
 		return rc;
+	if (rotation_other_root(v) == NULL)
+		return look_back(p, s, v, e);
 	if ((rc = rotation_check_no_imports(v, e)) != E_OK ||
 	    (rc = rotation_await_roots(s, ROTATION_WAIT_S, e)) != E_OK ||
 	    (rc = session_seen(s, &v, e)) != E_OK ||
@@ -102,6 +133,15 @@ static void print(FILE *f, struct session *s, const struct preview *p)
 		(void)fputs("Step 2 of 3 is not complete. To finish it, run: "
 			    "quorate root rotate\n",
 		    f);
+		return;
+	}
+	if (p->lingers && json_array_size(p->cost.pods) > 0) {
+		(void)fputs(
+		    "No rotation is in progress. These pods have got no "
+		    "certificate since a root was removed, so they "
+		    "trust that root if they still run.\n",
+		    f);
+		output_table(f, p->cost.pods, pod_columns);
 		return;
 	}
 	if (now_ms < p->due_ms)

@@ -35,7 +35,7 @@ for who in cart till; do must "a pod of $who starts" wait_for 20 starts $who $wh
 for n in 1 2; do must "a holder without a name gets a certificate" request "$T/vm-$n" "$(token east shop vm --pod '')"; done
 
 expect 0 "a dry run begins nothing" '1 of 3, would distribute a new root' q "${look[@]}"
-must "step 1" q "${rotate[@]}"
+expect 0 "step 1 says which passphrase the new key has" 'gets the passphrase in --passphrase-file' q "${rotate[@]}"
 expect 0 "it is too early to force step 2" 'Do not add --force yet' q "${look[@]}"
 clock_set 260
 transcript rotation-early-2 0 "${look[@]}"
@@ -56,6 +56,13 @@ expect 0 "a guess gives no all-clear" '^3 pods without a newer certificate seem 
 
 expect 0 "step 3 says how long proxies trust the previous root" 'keep their former roots until they renew, by 20' \
 	q "${rotate[@]}" --force
+expect 0 "so does status" 'still trust it' q status
+clock_set 270
+must "the till's pod renews again" starts till till-1
+check "the dry run lists the others" holds '[.pods[].pod | select(. != "")] | sort == ["cart-1", "cart-2"]' < <(q "${look[@]}" -o json)
+must "a cluster has these pods" eval 'mkdir bin && printf "#!/bin/sh\necho pod/till-1; echo pod/cart-2\n" >bin/kubectl && chmod +x bin/kubectl'
+same "the guide's command finds the one that still exists" pod/cart-2 \
+	"$(PATH=$T/bin:$PATH bash -c "$(sed -n '/^quorate root rotate --dry-run -o json/,/^  grep/p' "$ROOT/docs/how-to/rotate-root.md")")"
 must "the cart's pod is replaced again" starts cart cart-3
 check "it accepts the till" accepts cart-3 till-1
 check "and refuses the previous root's certificates" not accepts cart-3 cart-1

@@ -55,6 +55,8 @@ static const struct {
 	"no quorum since 2027-01-01 06:38 UTC, because node 2 (west) is "
 	"unreachable",
 	"Start node 2 (west)"},
+    {OFFLINE ",'not_asked':[{'id':2}]", "degraded", "no quorum since",
+	"lost-volume.md"},
     {AWAY "," OFFLINE ",'issuing_why':'its window has closed'", "down",
 	"its window has closed", "Start node 2"},
     {AWAY ",'quorum':false", "down", "needs 2 of 2 voters", "Start node 2"},
