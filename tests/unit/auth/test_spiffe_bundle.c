@@ -90,6 +90,66 @@ TEST(too_many_roots_or_a_leaf_fail_the_whole_bundle)
 	assert_int_equal(got.served.certs_n, 0);
 }
 
+static enum code read_root(const char *kty, const struct buf *der)
+{
+	FREED struct buf text = {0};
+
+	buf_printf(&text,
+	    "{\"keys\":[{\"use\":\"x509-svid\",\"kty\":\"%s\",\"x5c\":[\"",
+	    kty);
+	assert_true(base64_encode(&text, buf_span(der), BASE64_STD));
+	buf_add_str(&text, "\"]}]}");
+	return read_text(buf_span(&text));
+}
+
+TEST(a_root_is_taken_under_each_type_of_public_key)
+{
+	static const char *const types[] = {"EC", "RSA", "OKP"};
+
+	for (size_t i = 0; i < ROWS(types); i++) {
+		MUST(read_root(types[i], &certs[0]));
+		assert_int_equal(got.served.certs_n, 1);
+		assert_true(span_eq(got.served.certs[0], buf_span(&certs[0])));
+	}
+}
+
+TEST(a_root_that_openssl_cannot_read_fails_the_bundle)
+{
+	FREED struct buf der = {0};
+	uint8_t *name;
+
+	assert_true(buf_add_span(&der, buf_span(&certs[0])));
+	name = memmem(der.p, der.len, "\x04root", 5);
+	assert_non_null(name);
+	name[0]++; /* the string now overruns its attribute */
+	REFUSED(read_root("EC", &der), E_INVAL, "certificate is malformed");
+}
+
+TEST(a_root_over_the_size_limit_fails_the_bundle)
+{
+	FREED struct buf names = {0}, der = {0};
+	EVP_PKEY *key = world_key("P-256");
+
+	buf_printf(&names, "URI:a:%0*d%c", CA_POLLED_ROOT_MAX, 0, '\0');
+	world_cert(&der, &(struct world_cert){.cn = "root",
+			     .names = (const char *)names.p,
+			     .constraints = "CA:TRUE",
+			     .key = key,
+			     .by = key});
+	EVP_PKEY_free(key);
+	REFUSED(read_root("EC", &der), E_INVAL, "more than 8192 bytes");
+}
+
+TEST(a_bundle_has_at_most_one_mebibyte)
+{
+	FREED struct buf text = {0};
+
+	buf_printf(&text, "%-*s", (int)SPIFFE_BUNDLE_MAX, "{\"keys\":[]}");
+	MUST(read_text(buf_span(&text)));
+	buf_add_str(&text, " ");
+	REFUSED(read_text(buf_span(&text)), E_INVAL, "more than 1048576 bytes");
+}
+
 TEST(only_a_bundle_can_be_empty)
 {
 	static const char *const rows[][2] = {{"", "invalid JSON"},
