@@ -164,6 +164,49 @@ TEST(under_a_corporate_anchor_only_a_node_still_sends_the_cross_certificate)
 	IS(got, cross, ours);
 }
 
+TEST(a_rotation_needs_both_anchors_if_they_differ_and_one_is_corporate)
+{
+	struct company_ca *ours = below(root->key, "root", old);
+
+	rotated();
+	assert_false(pki_needs_both_anchors(&v));
+	corporate(&v.upstream, ours, CA_ANCHOR_CORPORATE);
+	assert_true(pki_needs_both_anchors(&v));
+	corporate(&b.upstream, mid, CA_ANCHOR_CORPORATE);
+	assert_false(pki_needs_both_anchors(&v)); /* they share the anchor */
+	v.upstream.anchor = CA_ANCHOR_OWN;
+	assert_true(pki_needs_both_anchors(&v));
+	v.bundles_n = 0;
+	assert_false(pki_needs_both_anchors(&v));
+}
+
+TEST(the_bundle_endpoint_sends_the_corporate_path_first_if_it_was_ever_trusted)
+{
+	struct company_ca *ours = below(root->key, "root", old);
+
+	corporate(&v.upstream, ours, CA_ANCHOR_OWN);
+	got = pki_chain_above_endpoint(&v, DER(issuer), DER(cross));
+	IS(got, cross, ours);
+	v.upstream.changed_ms = 1;
+	got = pki_chain_above_endpoint(&v, DER(issuer), DER(cross));
+	IS(got, ours, cross);
+	corporate(&v.upstream, ours, CA_ANCHOR_CORPORATE);
+	got = pki_chain_above_endpoint(&v, DER(issuer), DER(cross));
+	IS(got, ours, cross);
+}
+
+TEST(the_bundle_endpoint_sends_an_earlier_issuer_with_its_own_roots_path)
+{
+	struct company_ca *early = below(NULL, "issuer", mid);
+
+	rotated();
+	got = pki_chain_above_endpoint(&v, DER(early), DER(cross));
+	assert_int_equal(got.n, 0);
+	corporate(&b.upstream, mid, CA_ANCHOR_OWN);
+	got = pki_chain_above_endpoint(&v, DER(early), DER(cross));
+	IS(got, mid);
+}
+
 /* ---- Whose constraints count ---- */
 
 TEST(constraints_come_from_the_imported_cas_above_the_cross_certificate)
