@@ -148,6 +148,9 @@ static void add_extensions(X509_CRL *crl, X509 *ca, const struct company_crl *c)
 	ASN1_INTEGER_set(n, c->number);
 	if (c->number != 0)
 		X509_CRL_add1_ext_i2d(crl, NID_crl_number, n, 0, 0);
+	ASN1_INTEGER_set(n, c->base);
+	if (c->base != 0)
+		X509_CRL_add1_ext_i2d(crl, NID_delta_crl, n, 1, 0);
 	if (other != NULL)
 		extend_crl(crl, ca, other, c->extension[1]);
 	ASN1_INTEGER_free(n);

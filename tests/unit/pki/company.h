@@ -25,6 +25,7 @@ void company_ca_free(struct company_ca *ca);
 struct company_crl {
 	uint64_t this_s, next_s; /* next_s 0: it has none */
 	long number;             /* 0: it has none */
+	long base;               /* not 0: a delta CRL on that base */
 	bool v1;                 /* with no extensions */
 	const long *serials;
 	size_t serials_n;

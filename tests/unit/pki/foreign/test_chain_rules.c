@@ -2,6 +2,7 @@
  * several usable paths it takes. */
 #include "../../rsa.h"
 #include "../tree.h"
+#include "ca/model/upstream_crl.h"
 #include "pki/foreign/chain_check.h"
 #include "pki/foreign/upstream.h"
 
@@ -157,6 +158,98 @@ TEST(a_missing_crl_is_told_from_an_unusable_one)
 	UNUSABLE(ours, "delta");
 }
 
+/* One of the root's CRLs, and its entry for the first CA that a test makes. */
+struct listing {
+	unsigned age_s; /* 0: there is no such CRL */
+	int reason;     /* 0: it has no entry */
+};
+
+static void give_listing(const struct listing *l, bool delta)
+{
+	static const long serial = 2;
+
+	if (l->age_s > 0)
+		give_crl(root, (struct company_crl){.this_s = NOW_S - l->age_s,
+				   .base = delta,
+				   .serials = &serial,
+				   .serials_n = l->reason != 0,
+				   .reason = l->reason});
+}
+
+TEST(a_delta_crl_revokes_until_a_later_crl_lifts_that)
+{
+	enum { NONE, HOLD = CA_CRL_REASON_HOLD, REMOVE = CA_CRL_REASON_REMOVE };
+	static const char by_delta[] = "by \"CN=root\", in its delta CRL;";
+	static const struct {
+		struct listing base, deltas[2];
+		const char *why;
+	} rows[] = {
+	    {{50, NONE}, {{40, NONE}}, NULL},
+	    {{50, NONE}, {{40, HOLD}}, by_delta},
+	    {{30, NONE}, {{40, HOLD}}, NULL},
+	    {{50, NONE}, {{40, HOLD}, {30, NONE}}, by_delta},
+	    {{50, NONE}, {{40, HOLD}, {30, REMOVE}}, NULL},
+	    {{50, NONE}, {{30, REMOVE}, {40, HOLD}}, NULL},
+	    {{50, NONE}, {{30, HOLD}, {40, REMOVE}}, by_delta},
+	    /* Proxies get only the base CRL. */
+	    {{50, HOLD}, {{40, REMOVE}}, "by \"CN=root\";"},
+	};
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		offer.crls_n = 0;
+		give_listing(&rows[i].base, false);
+		give_listing(&rows[i].deltas[0], true);
+		give_listing(&rows[i].deltas[1], true);
+		if (rows[i].why != NULL) {
+			UNUSABLE(ours, rows[i].why);
+			continue;
+		}
+		MUST(check(ours));
+		assert_true(span_eq(path.crls[1], offer.crls[0]));
+	}
+}
+
+TEST(only_the_own_anchor_at_level_8_does_without_a_crl)
+{
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+
+	offer.crls_n = 0;
+	offer.crls_optional = true;
+	UNUSABLE(ours, "With --anchor own none is needed");
+	offer.anchored = false;
+	MUST(check(ours));
+	assert_int_equal(warnings.len, 0);
+	offer.crls_optional = false;
+	UNUSABLE(ours, "optional only after quorate upgrade finalize");
+}
+
+TEST(an_unusable_crl_is_refused_with_its_cause_or_left_out_if_optional)
+{
+	static const struct {
+		struct company_crl crl;
+		const char *why;
+	} rows[] = {
+	    {{.this_s = NOW_S - 8ULL * DAY_S}, "the CRL expired"},
+	    {{.this_s = NOW_S + 60}, "the CRL is not valid before"},
+	    {{.base = 1}, "the CRL is a delta CRL"},
+	    {{.extension = {"issuingDistributionPoint", "onlyuser:TRUE"}},
+		"the CRL covers only end-entity"},
+	};
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+
+	offer.anchored = false;
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		offer.crls_n = 0;
+		give_crl(root, rows[i].crl);
+		offer.crls_optional = false;
+		UNUSABLE(ours, rows[i].why);
+		offer.crls_optional = true;
+		MUST(check(ours));
+		assert_int_equal(path.crls[1].len, 0);
+	}
+}
+
 TEST(a_crl_that_envoy_cannot_use_matters_only_under_the_corporate_anchor)
 {
 	struct company_ca *ours =
@@ -167,8 +260,12 @@ TEST(a_crl_that_envoy_cannot_use_matters_only_under_the_corporate_anchor)
 	    (struct company_crl){.extension = {"issuingDistributionPoint",
 				     "critical,fullname:" COMPANY_POINT}});
 	UNUSABLE(ours, "Envoy");
+	offer.without_istio = true;
+	UNUSABLE(ours, "Envoy would reject every peer");
+	offer.without_istio = false;
 	offer.anchored = false;
 	MUST(check(ours));
+	assert_int_equal(warnings.len, 0);
 }
 
 TEST(the_trial_needs_a_crl_that_openssl_takes_for_each_corporate_ca)
@@ -182,6 +279,21 @@ TEST(the_trial_needs_a_crl_that_openssl_takes_for_each_corporate_ca)
 	offer.anchored = false;
 	MUST(check(ours));
 	assert_int_equal(warnings.len, 0);
+}
+
+TEST(the_trial_needs_no_crl_for_the_root_even_of_the_longest_chain)
+{
+	struct company_ca *ca;
+
+	offer.certs_n = offer.crls_n = 0;
+	/* Its distribution point is for only some reasons. */
+	ca = given(tree_ca("top", NULL,
+	    WITH("crlDistributionPoints",
+		"DER:300d300ba005a00386017881020560")));
+	for (char name[] = "2"; offer.certs_n + 1 < CHAIN_PATH_MAX; name[0]++)
+		ca = given(tree_ca(name, ca, NULL));
+	MUST(check(tree_ca("ours", ca, NULL)));
+	assert_int_equal(path.n, CHAIN_PATH_MAX);
 }
 
 TEST(a_ca_that_signed_itself_under_another_name_is_no_root)
@@ -365,6 +477,54 @@ TEST(what_only_ztunnel_rejects_is_a_warning)
 	give_crl(root, (struct company_crl){.v1 = true});
 	MUST(check(tree_ca("ours", root, NULL)));
 	assert_true(warns("cannot enforce revocations"));
+}
+
+TEST(without_istio_what_only_go_or_envoy_rejects_is_a_warning)
+{
+	static const char *const rows[][4] = {
+	    {"1.2.2147483648", "DER:0500", "Istio's agent) rejects",
+		"any client that is written in Go, could not use this chain"},
+	    {"crlDistributionPoints", "critical,URI:a:b", "Envoy rejects",
+		"an Istio mesh could not use this chain"},
+	};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		struct company_ca *ours =
+		    tree_ca("ours", root, WITH(rows[i][0], rows[i][1]));
+
+		offer.without_istio = false;
+		UNUSABLE(ours, rows[i][2]);
+		offer.without_istio = true;
+		MUST(check(ours));
+		assert_true(warns(rows[i][2]) && warns(rows[i][3]));
+	}
+}
+
+TEST(under_the_own_anchor_what_fails_only_under_the_corporate_one_is_a_warning)
+{
+	static const char *const rows[][3] = {
+	    {"1.2.3.4", "critical,DER:0500", "critical extension 1.2.3.4"},
+	    {"subjectAltName", "DNS:a.example", "permitted subtree violation"},
+	};
+	struct company_ca *mid = given(tree_ca(
+	    "mid", root, WITH("nameConstraints", "permitted;DNS:other")));
+
+	offer.anchored = false;
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		MUST(check(tree_ca("ours", mid, WITH(rows[i][0], rows[i][1]))));
+		assert_true(warns("trust only the corporate root may not"));
+		assert_true(warns(rows[i][2]));
+	}
+}
+
+TEST(what_go_rejects_in_a_root_does_not_matter_if_ours_replaces_that_root)
+{
+	const char *const *odd = WITH("1.2.2147483648", "DER:0500");
+	struct company_ca *top = given(tree_ca("top", NULL, odd));
+
+	UNUSABLE(tree_ca("ours", top, NULL), "over 31 bits");
+	MUST(check(tree_ca("ours", NULL, odd)));
+	assert_int_equal(path.n, 1);
 }
 
 /* ---- What a node checks ---- */

@@ -165,6 +165,102 @@ TEST(a_malformed_certificate_has_no_crl_and_no_distribution_point)
 	REFUSED(judged(HEAD), E_INVAL, "certificate of the chain is malformed");
 }
 
+#define ELSEWHERE "a0{a0{86{'http://b'}}}"
+#define FRESHEST(point) EXT("2e", "30{30{" point "}}")
+#define TWO_ENTRIES "30{30{02{05}" THIS "}30{02{06}" THIS "}}"
+
+TEST(entries_are_counted_only_in_a_readable_crl_of_the_given_ca)
+{
+	const struct span crl = signed_der(HEAD TWO_ENTRIES);
+
+	assert_int_equal(pki_crl_count(crl, ca), 2);
+	assert_int_equal(pki_crl_count(crl, SPAN_EMPTY), 2);
+	assert_int_equal(pki_crl_count(crl, below), 0);
+	assert_int_equal(pki_crl_count(crl, cert("01", TOP, CA, "05{}")), 0);
+	assert_int_equal(
+	    pki_crl_count(signed_der(HEAD TWO_ENTRIES "05{}"), ca), 0);
+}
+
+TEST(a_delta_crl_is_where_the_base_crl_says_or_else_the_certificate)
+{
+	struct span url;
+
+	below = cert("05", CA, TOP, "a3{30{" FRESHEST(POINT) "}}");
+	MUST(judged(HEAD EXTS(FRESHEST(ELSEWHERE))));
+	assert_int_equal(
+	    pki_delta_crl_urls(below, facts.delta_points, &url, 1), 1);
+	assert_true(span_eq_str(url, "http://b"));
+	MUST(judged(HEAD));
+	assert_int_equal(
+	    pki_delta_crl_urls(below, facts.delta_points, &url, 1), 1);
+	assert_true(span_eq_str(url, "http://a"));
+	below = cert("05", CA, TOP, "a3{30{" FRESHEST(POINT) "05{}}}");
+	assert_int_equal(pki_delta_crl_urls(below, SPAN_EMPTY, &url, 1), 0);
+}
+
+#define ON_BASE(number) EXT("1b", "02{" number "}")
+
+TEST(a_delta_crl_is_ahead_only_if_it_names_a_later_base)
+{
+	static const struct {
+		const char *delta, *base;
+		bool ahead;
+	} rows[] = {
+	    {HEAD EXTS(ON_BASE("06")), "05", true},
+	    {HEAD EXTS(ON_BASE("05")), "05", false},
+	    {HEAD EXTS(ON_BASE("04")), "05", false},
+	    {HEAD EXTS(ON_BASE("06")), "", false},
+	    /* Its own number does not count. */
+	    {HEAD EXTS(EXT("14", "02{07}") ON_BASE("05")), "05", false},
+	    {HEAD EXTS(ON_BASE("80")), "05", false},        /* negative */
+	    {HEAD EXTS(ON_BASE("06")) "05{}", "05", false}, /* malformed */
+	};
+
+	for (size_t i = 0; i < ROWS(rows); i++)
+		if (pki_delta_crl_is_ahead(signed_der(rows[i].delta),
+			tree_bytes(rows[i].base)) != rows[i].ahead)
+			fail_msg("row %zu", i);
+}
+
+static bool claims(const char *crl, struct span certificate)
+{
+	return pki_crl_claims(signed_der(crl), tree_bytes(CA), certificate);
+}
+
+TEST(a_crl_claims_its_issuers_certificates_unless_it_names_another_point)
+{
+	static const struct {
+		const char *crl;
+		bool claims;
+	} rows[] = {
+	    {HEAD, true},
+	    {HEAD "05{}", false},
+	    {"02{01}" ALG TOP THIS NEXT, false},
+	    {SCOPE("30{" POINT "}"), true},
+	    {SCOPE("30{" ELSEWHERE "}"), false},
+	    /* These have no distribution point with a full name. */
+	    {HEAD EXTS(EXT("63", "30{" ELSEWHERE "}")), true},
+	    {SCOPE("05{}"), true},
+	    {SCOPE("30{82{ff}}"), true},
+	    {SCOPE("30{a0{a1{}}}"), true},
+	};
+
+	for (size_t i = 0; i < ROWS(rows); i++)
+		if (claims(rows[i].crl, below) != rows[i].claims)
+			fail_msg("row %zu", i);
+}
+
+TEST(every_partition_claims_a_certificate_without_a_readable_point)
+{
+	static const char partition[] = SCOPE("30{" ELSEWHERE "}");
+
+	assert_true(claims(partition, SPAN_EMPTY));
+	assert_true(claims(partition, cert("05", CA, TOP, "")));
+	below = cert(
+	    "05", CA, TOP, "a3{30{" EXT("1f", "30{30{" POINT "}}") "05{}}}");
+	assert_true(claims(partition, below));
+}
+
 #define TEN "0123456789"
 
 TEST(a_ca_is_shown_by_its_common_name_or_else_its_organization)

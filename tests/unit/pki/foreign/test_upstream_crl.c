@@ -211,6 +211,54 @@ TEST(a_hold_and_a_root_that_lists_itself_count_as_revoked)
 	assert_true(facts.revoked && facts.root_revoked);
 }
 
+static enum code inspected(struct company_crl c)
+{
+	company_crl_make(&der, &issuing, &c);
+	return pki_upstream_crl_inspect(buf_span(&der), buf_span(&issuing.cert),
+	    buf_span(&ours.cert), &facts, &err);
+}
+
+#define INSPECTED(...) inspected((struct company_crl){WEEKLY, __VA_ARGS__})
+
+TEST(remove_from_crl_lifts_a_revocation_only_in_a_delta_crl)
+{
+	static const long serial = OUR_SERIAL;
+	static const struct {
+		long base;
+		int reason;
+		bool revoked;
+	} rows[] = {{4, CA_CRL_REASON_HOLD, true},
+	    {4, CA_CRL_REASON_REMOVE, false}, {0, CA_CRL_REASON_REMOVE, true}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		MUST(INSPECTED(.base = rows[i].base, .serials = &serial,
+		    .serials_n = 1, .reason = rows[i].reason));
+		assert_int_equal(facts.delta, rows[i].base != 0);
+		assert_int_equal(facts.revoked, rows[i].revoked);
+	}
+}
+
+TEST(only_a_delta_crl_may_name_a_distribution_point_of_its_own)
+{
+	static const char point[] = "critical,fullname:URI:http://a/a+.crl";
+
+	REFUSED(
+	    INSPECTED(.extension = {IDP, point}), E_UNSUPPORTED, "partition");
+	MUST(INSPECTED(.base = 4, .extension = {IDP, point}));
+	assert_int_equal(facts.partition.len, 0);
+}
+
+TEST(a_crl_over_the_limit_can_still_be_inspected)
+{
+	static const long serial = OUR_SERIAL;
+	FREED struct buf filler = {0};
+
+	buf_printf(&filler, "ASN1:IA5:%0*d%c", CA_UPSTREAM_CRL_MAX, 0, '\0');
+	MUST(INSPECTED(.serials = &serial, .serials_n = 1,
+	    .extension = {"1.2.3.4", (const char *)filler.p}));
+	assert_true(facts.revoked && facts.size > CA_UPSTREAM_CRL_MAX);
+}
+
 TEST(a_crl_over_the_limit_is_refused_with_its_size)
 {
 	static long serials[13000];
