@@ -250,7 +250,7 @@ static enum code take_entry(struct crl *c, struct err *e)
 	struct span entry, serial, exts = SPAN_EMPTY;
 	uint64_t revoked_s;
 	unsigned reason;
-	bool is_below;
+	bool is_below, lifts;
 	enum code rc;
 
 	if (!der_take(&c->entries, DER_SEQUENCE, &entry, NULL) ||
@@ -265,7 +265,10 @@ static enum code take_entry(struct crl *c, struct err *e)
 	is_below = span_eq(serial, c->below.serial);
 	if (!is_below && !(is_root(&c->ca) && span_eq(serial, c->ca.serial)))
 		return E_OK;
-	c->facts.revoked = !c->facts.delta || reason != CA_CRL_REASON_REMOVE;
+	lifts = c->facts.delta && reason == CA_CRL_REASON_REMOVE;
+	if (lifts && c->facts.revoked) /* by the other certificate's entry */
+		return E_OK;
+	c->facts.revoked = !lifts;
 	c->facts.root_revoked = !is_below;
 	c->facts.reason = reason;
 	c->facts.revoked_s = revoked_s;

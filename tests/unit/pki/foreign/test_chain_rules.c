@@ -639,3 +639,31 @@ TEST(a_path_ends_at_the_first_of_a_roots_renewed_certificates)
 	    root, -1, 500));
 	MUST(check(ours));
 }
+
+TEST(a_lifted_hold_on_the_root_does_not_hide_our_revocation)
+{
+	static const long serials[] = {2, 1}; /* ours, the root's */
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+	struct span der =
+	    tree_crl(root, (struct company_crl){.this_s = NOW_S - 30,
+			       .base = 1,
+			       .serials = serials,
+			       .serials_n = 2,
+			       .reason = CA_CRL_REASON_REMOVE});
+	X509_CRL *crl = d2i_X509_CRL(NULL, &der.p, (long)der.len);
+	ASN1_ENUMERATED *reason = ASN1_ENUMERATED_new();
+	uint8_t *out = NULL;
+	int len;
+
+	ASN1_ENUMERATED_set(reason, CRL_REASON_CA_COMPROMISE);
+	X509_REVOKED_add1_ext_i2d(
+	    sk_X509_REVOKED_value(X509_CRL_get_REVOKED(crl), 0), NID_crl_reason,
+	    reason, 0, X509V3_ADD_REPLACE);
+	X509_CRL_sign(crl, root->key, EVP_sha256());
+	len = i2d_X509_CRL(crl, &out);
+	offer.crls[offer.crls_n++] = span_of(out, (size_t)len);
+	UNUSABLE(ours, "\"CN=ours\" is revoked");
+	OPENSSL_free(out);
+	ASN1_ENUMERATED_free(reason);
+	X509_CRL_free(crl);
+}
