@@ -277,3 +277,208 @@ TEST(an_endpoint_that_cannot_work_is_refused)
 		    i < CA_ENDPOINTS_MAX ? CA_OK : CA_BAD_FORMAT);
 	}
 }
+
+/* ---- Endpoints ---- */
+
+static struct span domain_of(struct span id)
+{
+	return ca_endpoint_domain(&(struct ca_endpoint){.id = id});
+}
+
+TEST(an_endpoint_id_has_a_trust_domain_only_if_it_is_well_formed)
+{
+	static const char *const bad[] = {"spiffe://", "SPIFFE://a.test/b",
+	    "spiffe://a/b/", "spiffe://a//b", "spiffe://a/./b", "spiffe://A/b"};
+
+	assert_int_equal(domain_of(SPAN_EMPTY).len, 0);
+	for (size_t i = 0; i < ROWS(bad); i++)
+		assert_int_equal(domain_of(span_str(bad[i])).len, 0);
+	for (int over = 0; over < 2; over++) {
+		struct span id = world_text(
+		    &w, "spiffe://a/%0*d", CA_URI_MAX - 11 + over, 0);
+
+		assert_true(span_eq_str(domain_of(id), over ? "" : "a"));
+	}
+}
+
+TEST(an_endpoint_ids_path_has_letters_digits_dots_dashes_and_underscores)
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789"
+				      "ABCDEFGHIJKLMNOPQRSTUVWXYZ.-_/";
+
+	for (int c = 1; c <= UINT8_MAX; c++)
+		assert_true(
+		    span_eq_str(domain_of(world_text(&w, "spiffe://a/x%cy", c)),
+			strchr(allowed, c) != NULL ? "a" : ""));
+}
+
+static void is_refused(struct ca_admin c, const char *why)
+{
+	assert_int_equal(world_do(&w, c), CA_BAD_FORMAT);
+	assert_non_null(strstr(w.result.why, why));
+}
+
+TEST(an_endpoints_url_is_printable_ascii_after_the_scheme)
+{
+	static const char *const bad[] = {
+	    "https://", "https://a\x7f", "https://\xc3\xa4"};
+
+	for (size_t i = 0; i < ROWS(bad); i++) {
+		struct ca_admin c = cmd_poll(NULL, 0);
+
+		c.u.set_trust_bundle.endpoint.url = span_str(bad[i]);
+		is_refused(c, "https URL");
+	}
+}
+
+static struct ca_admin cmd_poll_as(
+    const char *domain, const char *root, const char *id)
+{
+	struct ca_admin c = cmd_bundle(&w, domain, root);
+
+	c.u.set_trust_bundle.endpoint = (struct ca_endpoint){
+	    .url = span_str("https://a.test/"), .id = span_str(id)};
+	return c;
+}
+
+TEST(a_spiffe_endpoint_is_verified_by_our_roots_federated_ones_or_given_ones)
+{
+	struct ca_admin c = cmd_poll_as("web", NULL, "spiffe://td/server");
+	struct ca_endpoint *p = &c.u.set_trust_bundle.endpoint;
+
+	p->cas[p->cas_n++] = fake_root(&w, "web");
+	is_refused(c, "only for the profile https_web");
+	DO(cmd_poll_as("a", NULL, "spiffe://td/server"));
+	DO(cmd_poll_as("b", NULL, "spiffe://" FAR "/server"));
+	DO(cmd_poll_as("c", "given", "spiffe://c/server"));
+}
+
+TEST(the_limit_on_endpoints_counts_only_other_polled_trust_domains)
+{
+	DO(cmd_bundle(&w, "by-hand", "root"));
+	for (int i = 1; i < CA_ENDPOINTS_MAX; i++)
+		DO(cmd_poll_as(
+		    (const char *)world_text(&w, "d%d", i).p, NULL, ""));
+	is_refused(cmd_poll_as("by-hand", NULL, ""), "at most 32");
+	DO(cmd_poll(NULL, 4));
+	assert_int_equal(bundle(&w)->endpoint.node, 4);
+}
+
+/* ---- What is kept of the sightings ---- */
+
+static const struct ca_polled *polled(void)
+{
+	bundle(&w);
+	return ca_view_polled(view, span_str(FAR));
+}
+
+TEST(a_bundle_that_was_never_polled_has_no_row_of_sightings)
+{
+	DO(cmd_bundle(&w, "by-hand", "a"));
+	DO(cmd_bundle(&w, "by-hand", "b"));
+	assert_int_equal(mem_count(&w.mem, CA_T_POLLED), 0);
+}
+
+TEST(given_roots_replace_the_fetched_ones_also_when_polling_resumes)
+{
+	agree("a", 1);
+	DO(cmd_bundle(&w, FAR, "by hand"));
+	assert_int_equal(polled()->served.certs_n, 0);
+	w.now_ms++;
+	DO(cmd_poll("again", 0));
+	assert_true(trusts("again"));
+	assert_int_equal(polled()->changed_ms, w.now_ms);
+}
+
+TEST(only_the_last_vote_of_each_present_voter_is_kept)
+{
+	GIVES(sees(3, "a", 0), CA_OK);
+	GIVES(sees(3, "b", 0), CA_OK);
+	assert_int_equal(polled()->votes_n, 1);
+	remove_node(3);
+	GIVES(sees(1, "a", 0), CA_OK);
+	assert_int_equal(polled()->votes_n, 1);
+	assert_int_equal(polled()->votes[0].node, 1);
+}
+
+TEST(the_oldest_vote_makes_room_when_the_row_is_full)
+{
+	const uint64_t last = CA_LIST_MAX + 1;
+
+	w.quick = true;
+	for (uint64_t id = 5; id <= last; id++) {
+		DO(cmd_node(&w, id));
+		GIVES(world_member(&w, id, CA_MEMBER_LEARNER), CA_OK);
+	}
+	for (uint64_t id = 4; id <= last; id++)
+		GIVES(world_member(&w, id, CA_MEMBER_VOTER), CA_OK);
+	for (uint64_t id = 1; id <= last; id++)
+		GIVES(sees(id, issuer_name(&w, id), 0), CA_OK);
+	assert_int_equal(polled()->votes_n, CA_LIST_MAX);
+	assert_int_equal(polled()->votes[0].node, last);
+	assert_int_equal(polled()->votes[CA_LIST_MAX - 1].node, 2);
+}
+
+/* ---- Which sightings are news ---- */
+
+static struct ca_entry *sees_two(uint64_t node, const char *a, const char *b)
+{
+	struct ca_entry *en = sees(node, a, 0);
+	struct ca_served *s = &en->u.sighting.served;
+
+	s->certs[s->certs_n++] = fake_root(&w, b);
+	return signed_by(en, node);
+}
+
+TEST(dropping_or_replacing_one_of_two_roots_is_a_change)
+{
+	GIVES(sees_two(1, "a", "b"), CA_OK);
+	GIVES(sees_two(2, "a", "b"), CA_OK);
+	GIVES(sees_two(3, "a", "b"), CA_REPEATED);
+	GIVES(sees_two(3, "x", "b"), CA_OK);
+	agree("a", 0);
+}
+
+TEST(a_node_may_cast_an_expired_vote_again)
+{
+	GIVES(sees(1, "a", 0), CA_OK);
+	w.now_ms += CA_SIGHTING_LIFE_MS;
+	GIVES(sees(1, "a", 0), CA_OK);
+	GIVES(sees(2, "a", 0), CA_OK);
+	assert_true(trusts("a"));
+}
+
+TEST(a_majority_that_returns_to_the_roots_in_force_changes_nothing)
+{
+	uint64_t sequence;
+
+	agree("a", 0);
+	sequence = bundle(&w)->sequence;
+	for (uint64_t node = 1; node <= 2; node++) {
+		GIVES(sees(node, "b", 0), CA_OK);
+		GIVES(sees(node, "a", 0), CA_OK);
+	}
+	assert_int_equal(bundle(&w)->sequence, sequence);
+	GIVES(sees(1, "a", 0), CA_REPEATED);
+}
+
+TEST(a_sighting_from_the_future_is_stale)
+{
+	struct ca_entry *en = sees(1, "a", 0);
+
+	en->u.sighting.time_ms++;
+	GIVES(signed_by(en, 1), CA_STALE);
+}
+
+TEST(the_roots_of_a_sighting_are_limited_in_their_total_size)
+{
+	static const uint8_t half[CA_POLLED_ROOTS_MAX / 2 + 1] = {'R'};
+	struct ca_entry *en = sees_two(1, "a", "b");
+	struct span *certs = en->u.sighting.served.certs;
+
+	certs[0] = certs[1] = span_of(half, sizeof(half));
+	GIVES(signed_by(en, 1), CA_BAD_FORMAT);
+	assert_non_null(strstr(w.result.why, "more than 131072 bytes"));
+	certs[0] = certs[1] = span_of(half, sizeof(half) - 1);
+	GIVES(signed_by(en, 1), CA_OK);
+}
