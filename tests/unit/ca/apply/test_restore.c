@@ -189,3 +189,126 @@ TEST(the_crl_of_an_heir_does_not_vouch_for_the_lost_journal)
 	assert_int_equal(ca_first_of_line(view(), 4), 2);
 	assert_int_equal(ca_last_heir(view(), 2), 4);
 }
+
+TEST(only_no_change_of_no_member_settles_the_members)
+{
+	scene_start_offline(2, CA_LEVEL_1_3);
+	ENTRY(world_member(&w, 0, CA_MEMBER_LEARNER), 0, CA_NOT_ALLOWED,
+	    "no operator has authorized");
+	ENTRY(world_member(&w, 1, CA_MEMBER_NONE), 0, CA_NOT_ALLOWED,
+	    "no operator has authorized");
+	assert_int_equal(view()->settled_index, 0);
+}
+
+TEST(the_survivor_must_exist_and_not_be_removed)
+{
+	two_voters();
+	COMMAND(cmd_restore(2, 3), c.u.restore.survivor = 9, CA_CONFLICT,
+	    "members have changed");
+	must_by_force(cmd_remove_node(1));
+	assert_int_equal(ca_survivor_of(view(), 2), 1);
+	COMMAND(cmd_restore(2, 3), 0, CA_CONFLICT, "members have changed");
+}
+
+TEST(an_heir_is_not_admitted_as_removed)
+{
+	two_voters();
+	COMMAND(cmd_restore(2, 3), c.u.restore.heir.removed = true,
+	    CA_NODE_ID_USED, "needs an ID");
+}
+
+static enum code check_order(const struct ca_admin *commands, size_t n)
+{
+	en = world_envelope(&w, commands, n);
+	world_sign(&w, en, "alice");
+	return ca_restore_check_order(
+	    w.ca, view(), &en->u.admin, w.now_ms, &err);
+}
+
+TEST(a_survivor_goes_on_alone_only_for_a_single_restore_that_names_it)
+{
+	struct ca_admin both[2];
+
+	two_voters();
+	both[0] = cmd_restore(2, 3);
+	both[1] = cmd_key_copies();
+	REFUSED(check_order(both, 2), E_INVAL, "not the restore");
+	assert_null(ca_restore_in(&world_admin(&w, &both[1])->u.admin));
+	both[0].u.restore.survivor = 0;
+	REFUSED(check_order(both, 1), E_INVAL, "not the restore");
+}
+
+TEST(the_checks_before_a_restore_refuse_what_apply_would)
+{
+	struct ca_restore *r = &c.u.restore;
+
+	two_voters();
+	c = cmd_restore(2, 3);
+	MUST(ca_restore_check_lost(view(), r, &err));
+	r->heir.has_issuer = false;
+	REFUSED(check_order(&c, 1), E_CONFLICT, "an issuing node");
+	r->heir.has_issuer = true;
+	r->settled_index--;
+	REFUSED(check_order(&c, 1), E_CONFLICT, "members have changed");
+	REFUSED(ca_restore_check_lost(view(), r, &err), E_CONFLICT,
+	    "members have changed");
+}
+
+TEST(a_crl_that_is_older_than_its_issuer_allows_no_offline_number)
+{
+	const struct ca_issuer is = {.not_before_s = 100};
+
+	assert_int_equal(
+	    ca_crl_ceiling(&is, &(struct ca_crl){.frozen_ms = 99000}), 0);
+	assert_int_equal(
+	    ca_crl_ceiling(&is, &(struct ca_crl){.frozen_ms = 107000}), 7);
+}
+
+TEST(a_node_that_signed_no_crl_leaves_no_statement_and_no_numbers_to_skip)
+{
+	for (int frozen = 0; frozen < 2; frozen++) {
+		scene_start_offline(1, CA_LEVEL_1_3);
+		add_node(2);
+		ORDER(cmd_key_copies());
+		if (frozen)
+			APPLY(world_freeze(&w, 2));
+		ORDER(cmd_restore(2, 3));
+		assert_int_equal(issuer(2)->node, 3);
+		assert_int_equal(view()->lost_statements.len, 0);
+		sign_crl(2);
+		assert_int_equal(ca_crl_last_number(crl_2()), 1 + frozen);
+	}
+}
+
+TEST(a_later_restore_drops_the_statements_that_are_older_than_two_weeks)
+{
+	two_voters();
+	ORDER(cmd_restore(2, 3));
+	pass_s(14 * DAY_S + 1);
+	ORDER(cmd_restore(3, 4));
+	assert_int_equal(ca_lost_statement(view(), 2).node, 0);
+	assert_int_equal(ca_lost_statement(view(), 3).node, 3);
+}
+
+TEST(the_heir_takes_over_only_the_lost_nodes_token_keys_and_bundle_endpoints)
+{
+	for (uint64_t owner = 1; owner <= 2; owner++) {
+		const uint64_t next = owner == 2 ? 3 : 1;
+		struct ca_cluster cluster;
+
+		two_voters();
+		fill_cluster(&w, &cluster, "cluster2");
+		cluster.keys_by_node = true;
+		cluster.keys_node = owner;
+		MUST(put_cluster(w.ca, &cluster, &err));
+		c = cmd_bundle(&w, "far", "root");
+		c.u.set_trust_bundle.endpoint = (struct ca_endpoint){
+		    .url = S("https://far.test/"), .node = owner};
+		must(c);
+		ORDER(cmd_restore(2, 3));
+		assert_int_equal(
+		    ca_view_cluster(view(), cluster.name)->keys_node, next);
+		assert_int_equal(
+		    ca_view_bundle(view(), S("far"))->endpoint.node, next);
+	}
+}

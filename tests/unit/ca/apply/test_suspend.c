@@ -158,3 +158,124 @@ TEST(a_row_comes_back_whole_and_no_part_of_an_item_is_taken)
 		    n < CA_LIST_MAX);
 	}
 }
+
+TEST(only_a_command_on_its_own_is_a_suspension_that_a_journal_takes)
+{
+	const struct ca_admin both[] = {cmd_suspend(1), cmd_policy()};
+
+	assert_ptr_equal(ca_suspension_in(both, 1), &both[0].u.suspend);
+	assert_null(ca_suspension_in(both, 2));
+}
+
+TEST(a_lift_names_nodes_that_exist)
+{
+	scene_start_offline(2, CA_LEVEL_1_3);
+	COMMAND(cmd_lift_suspension(2), c.u.suspend.n = 0, CA_BAD_FORMAT,
+	    "names no node");
+	COMMAND(cmd_lift_suspension(9), 0, CA_NOT_FOUND, "there is no node 9");
+}
+
+TEST(a_revoked_issuer_needs_a_void_crl_only_after_a_corporate_root_change)
+{
+	static const struct {
+		bool revoked, expired, corporate;
+		size_t roots;
+		bool passes, needs_crl;
+	} rows[] = {
+	    {.roots = 1, .passes = true, .needs_crl = true},
+	    {.expired = true, .corporate = true, .roots = 2},
+	    {.revoked = true, .corporate = true, .roots = 2, .needs_crl = true},
+	    {.revoked = true, .corporate = true, .roots = 1},
+	    {.revoked = true, .roots = 2},
+	};
+	static const uint8_t roots[2 * SHA256_LEN];
+	const uint64_t at_s = 1000;
+
+	for (size_t k = 0; k < ROWS(rows); k++) {
+		struct ca_issuer is = {.node = 2,
+		    .not_after_s = at_s - rows[k].expired,
+		    .state =
+			rows[k].revoked ? CA_ISSUER_REVOKED : CA_ISSUER_ACTIVE};
+		const struct ca_view v = {.issuers = &is,
+		    .issuers_n = 1,
+		    .roots = span_of(roots, rows[k].roots * SHA256_LEN),
+		    .upstream = {.certs_n = rows[k].corporate ? 2 : 0,
+			.anchor = CA_ANCHOR_CORPORATE}};
+
+		assert_int_equal(ca_issuer_can_pass(&is, at_s), rows[k].passes);
+		assert_int_equal(ca_node_can_pass(&v, 2, at_s), rows[k].passes);
+		assert_false(ca_node_can_pass(&v, 1, at_s));
+		assert_int_equal(
+		    ca_issuer_needs_void_crl(&v, &is, at_s), rows[k].needs_crl);
+	}
+}
+
+TEST(only_a_suspended_node_of_the_same_cluster_accepts_a_suspended_one)
+{
+	static const struct {
+		uint64_t node, judge;
+		bool refuses;
+	} rows[] = {
+	    {1, 1, false},
+	    {1, 2, false},
+	    {1, 3, true}, /* of the same cluster, but not suspended */
+	    {1, 4, true}, /* suspended, but of another cluster */
+	    {1, 9, true}, /* suspended, but not in the view */
+	    {9, 1, true},
+	    {3, 4, false},
+	};
+	struct ca_node nodes[] = {{.id = 1, .cluster = S("east")},
+	    {.id = 2, .cluster = S("east")}, {.id = 3, .cluster = S("east")},
+	    {.id = 4, .cluster = S("west")}};
+	const struct ca_view v = {.nodes = nodes, .nodes_n = ROWS(nodes)};
+	const struct suspensions all = {
+	    .v = {{.node = 1}, {.node = 2}, {.node = 4}, {.node = 9}}, .n = 4};
+
+	for (size_t k = 0; k < ROWS(rows); k++)
+		assert_int_equal(
+		    ca_is_suspended_for(&v, &all, rows[k].node, rows[k].judge),
+		    rows[k].refuses);
+}
+
+TEST(a_suspension_is_forgotten_once_the_node_is_removed_and_its_issuers_expire)
+{
+	scene_start_offline(2, CA_LEVEL_1_3);
+	for (uint64_t node = 3; node <= 4; node++) {
+		issuer_says(node, 0, 0, now_s() + DAY_S);
+		add_node(node);
+	}
+	for (uint64_t node = 2; node <= 4; node++)
+		ORDER(cmd_suspend(node));
+	ORDER(cmd_remove_node(2));
+	ORDER(cmd_remove_node(3));
+	pass_s(DAY_S + 1);
+	ORDER(cmd_suspend(1));
+	assert_non_null(suspension(2)); /* its issuer is still valid */
+	assert_null(suspension(3));
+	assert_non_null(suspension(4)); /* it can get a new issuer */
+}
+
+TEST(a_suspension_begins_at_the_logs_time_unless_a_node_received_it_earlier)
+{
+	scene_start_offline(3, CA_LEVEL_1_3);
+	ORDER(cmd_suspend(1));
+	assert_int_equal(suspension(1)->since_ms, w.now_ms);
+	c = cmd_suspend(3);
+	ENTRY(receipt(world_admin(&w, &c), 2), en->offline_ms += 30000, CA_OK,
+	    "");
+	assert_int_equal(suspension(3)->since_ms, w.now_ms);
+}
+
+TEST(a_suspension_that_does_not_fit_the_row_is_refused)
+{
+	struct ca_admin most = {.kind = CA_ADMIN_SUSPEND};
+
+	scene_start_offline(1, CA_LEVEL_1_3);
+	for (uint64_t node = 2; node <= CA_LIST_MAX + 1; node++) {
+		add_witness(node);
+		most.u.suspend.nodes[most.u.suspend.n++] = node;
+	}
+	ORDER(most);
+	COMMAND(cmd_suspend(1), 0, CA_CONFLICT, "at most 64 nodes");
+	assert_null(suspension(1));
+}
