@@ -1,5 +1,6 @@
 /* All nodes apply an entry at once, so its work must not grow with the log. */
 #include "../scene.h"
+#include "ca/apply/cover.h"
 #include "ca/apply/offline.h"
 
 #define MANY 40
@@ -196,6 +197,71 @@ TEST(a_node_journals_no_selection_that_is_too_large_but_a_merge_does_not_count)
 	MUST(ca_revoking(w.ca, &err));
 }
 
+TEST(a_merge_counts_against_a_selection_at_level_7)
+{
+	const struct ca_select other = {.ns = S("other")};
+	uint64_t *indexes;
+	size_t n;
+
+	scene_start_offline(2, CA_LEVEL_1_1);
+	w.ca->db.ops = &ops;
+	ENTRY(world_issue(&w, WEB), i->offline_ms = w.now_ms, CA_OK, "");
+	make_endless(CA_T_RECORD);
+	REFUSED(ca_select_alive(w.ca, &other, &indexes, &n, &err), E_CONFLICT,
+	    "more than 200000");
+}
+
+static void issue_long_lived(void)
+{
+	add_shared_issuer(SHARED);
+	COMMAND(cmd_door(), c.u.set_profile.ttl_max_s = 9 * DAY_S, CA_OK, "");
+	APPLY(long_leaf(9));
+}
+
+TEST(valid_certificates_that_only_the_sweep_reaches_stop_no_selection)
+{
+	struct ca_select by_issuer = {.issuers_n = 1};
+	uint64_t *indexes;
+	size_t n;
+
+	scene_start_offline(2, CA_LEVEL_1_2);
+	w.ca->db.ops = &ops;
+	issuer_id(&w, 2, by_issuer.issuers[0]);
+	issue_long_lived();
+	make_endless(CA_T_RECORD);
+	w.ca->meta.applied = END;
+	w.ca->meta.time_ms += 3 * DAY_S * 1000;
+	MUST(ca_select_alive(w.ca, &by_issuer, &indexes, &n, &err));
+	assert_int_equal(n, 0);
+}
+
+/* The records before the copies stay as they are. */
+static enum code seek_all(void *db, enum ca_table t, struct span from,
+    bool after, struct span *key, struct span *val, struct err *e)
+{
+	return (t == CA_T_RECORD && get_u64be(from.p) >= last
+		    ? seek
+		    : real->seek)(db, t, from, after, key, val, e);
+}
+
+TEST(an_old_long_lived_certificate_counts_against_a_selections_limit)
+{
+	const struct ca_select other = {.ns = S("other")};
+	uint64_t *indexes;
+	size_t n;
+
+	issue_long_lived();
+	pass_s(3 * DAY_S);
+	APPLY(world_issue(&w, WEB));
+	make_endless(CA_T_RECORD);
+	ops.seek = seek_all;
+	copies = 200000 - 2;
+	MUST(ca_select_alive(w.ca, &other, &indexes, &n, &err));
+	copies++;
+	REFUSED(ca_select_alive(w.ca, &other, &indexes, &n, &err), E_CONFLICT,
+	    "more than 200000");
+}
+
 static enum code seek_shared(void *db, enum ca_table t, struct span from,
     bool after, struct span *key, struct span *val, struct err *e)
 {
@@ -269,6 +335,14 @@ TEST(a_selection_decodes_an_entry_only_for_what_its_row_lacks)
 	assert_int_equal(decodes, 1);
 }
 
+TEST(a_selection_by_cluster_decodes_no_expired_certificate)
+{
+	APPLY(world_issue(&w, WEB));
+	pass_s(HOUR_S + 1);
+	select_with((struct ca_select){.cluster = S("east")}, 0);
+	assert_int_equal(decodes, 0);
+}
+
 TEST(a_selection_by_namespace_looks_up_no_parent)
 {
 	const struct ca_select app = {.ns = S("app")};
@@ -324,6 +398,7 @@ TEST(no_row_is_read_for_a_name_that_a_request_lacks_or_a_level_without_rows)
 	MUST(block_check(w.ca, SPAN_EMPTY, SPAN_EMPTY, &w.result, &err));
 	w.ca->meta.level = CA_LEVEL_1_0;
 	MUST(cover_prune(w.ca, w.now_ms, &err));
+	assert_int_equal(sweep_pending(w.ca, &err), E_NOTFOUND);
 	w.ca->meta.level = level;
 	assert_int_equal(reads, 0);
 }

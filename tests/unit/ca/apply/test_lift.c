@@ -328,3 +328,153 @@ TEST(a_row_of_blocks_is_read_as_written_and_never_past_its_limits)
 	buf_free(&row);
 	buf_free(&again);
 }
+
+TEST(a_later_lift_does_not_prolong_a_block_that_has_ended)
+{
+	struct ca_entry *b, *after;
+
+	each_kind(0);
+	b = APPLIED(block());
+	APPLY(receipt(lift_of(b), 2));
+	after = journaled(2);
+	APPLY(receipt(lift_of(b), 3));
+	assert_false(is_revoked(APPLIED(after)));
+}
+
+TEST(an_earlier_receipt_moves_the_start_of_a_standing_block)
+{
+	struct ca_entry *envelope, *early;
+	struct ca_block row;
+
+	each_kind(0);
+	early = receipt(envelope = block(), 2);
+	APPLY(receipt(envelope, 3));
+	APPLY(early);
+	assert_int_equal(standing(&row), 1);
+	assert_int_equal(row.since_ms, early->offline_ms);
+}
+
+TEST(an_earlier_receipt_spares_what_was_issued_and_logged_after_the_lift)
+{
+	struct ca_entry *envelope, *b, *l, *during, *after;
+
+	each_kind(0);
+	b = receipt(envelope = block(), 2);
+	during = APPLIED(journaled(3));
+	l = receipt(lift_of(b), 2);
+	after = APPLIED(journaled(3));
+	APPLY(receipt(envelope, 3));
+	APPLY(l);
+	APPLY(b);
+	assert_true(is_revoked(during));
+	assert_false(is_revoked(after));
+}
+
+TEST(a_lift_keeps_no_period_if_no_node_can_have_a_journal)
+{
+	each_kind(0);
+	ORDER(cmd_policy());
+	for (uint64_t node = 1; node <= 3; node++)
+		sign_crl(node);
+	APPLY(lift_of(APPLIED(block())));
+	assert_int_equal(standing(NULL), 0);
+	assert_int_equal(mem_count(&w.mem, CA_T_LATE), 0);
+}
+
+static void put_block_row(struct ca_block b)
+{
+	uint8_t key[CA_BLOCK_KEY_LEN];
+	FREED struct buf row = {0};
+
+	b.by = by;
+	b.what = S(what);
+	row_write(&row, row_block, &b);
+	put_raw(CA_T_BLOCK, block_key(key, by, b.what), buf_span(&row));
+}
+
+TEST(a_lift_that_ends_nothing_leaves_a_row_of_level_8_as_it_is)
+{
+	struct ca_block row;
+
+	each_kind(0);
+	put_block_row((struct ca_block){.index = w.index});
+	APPLY(receipt(lift_of(block()), 2));
+	assert_int_equal(standing(&row), 1);
+	assert_int_equal(row.each.len, 0);
+}
+
+static bool lifts_any(const void *ctx, enum ca_revoke_by kind, struct span name,
+    const uint8_t *id)
+{
+	(void)ctx;
+	(void)kind;
+	(void)name;
+	(void)id;
+	return true;
+}
+
+TEST(a_damaged_row_of_blocks_is_reported_and_no_lift_ends_it)
+{
+	struct standing s;
+
+	each_kind(0);
+	put_block_row((struct ca_block){.index = 1, .each = S("damaged")});
+	c = cmd_lift(by, what);
+	REFUSED(standing_get(w.ca, &c.u.revoke, &s, &err), E_CORRUPT,
+	    "a block's row");
+	assert_int_equal(
+	    may_issue(&(struct ca_lifts){.have = lifts_any}), CA_BLOCKED);
+}
+
+/* Blocks the name, as an entry would that has no room for its certificates. */
+static struct ca_entry *block_unfinished(void)
+{
+	struct ca_entry *b = block();
+
+	w.ca->undo_n = CA_PORTION;
+	w.ca->nonce = b->u.admin.nonce;
+	MUST(apply_revoke(
+	    w.ca, &b->u.admin.commands->u.revoke, &w.result, &err));
+	w.ca->undo_n = 0;
+	return b;
+}
+
+TEST(an_unfinished_revocation_goes_on_while_another_block_stands)
+{
+	struct ca_entry *leaf, *lifted;
+
+	each_kind(1);
+	leaf = APPLIED(journaled(3));
+	lifted = block_unfinished();
+	block_unfinished();
+	APPLY(receipt(lift_of(lifted), 2));
+	assert_int_equal(standing(NULL), 1);
+	c = cmd_revoke_all(by, what);
+	MUST(revoke_unfinished(w.ca, &c.u.revoke, false, &err));
+	MUST(ca_revoking_finish(w.ca, &err));
+	assert_true(is_revoked(leaf));
+}
+
+TEST(a_lift_that_ends_no_block_stops_no_revocation_under_that_name)
+{
+	struct ca_entry *leaf;
+
+	each_kind(0);
+	by = CA_REVOKE_POD;
+	what = "east/m1";
+	ENTRY(world_issue(&w, WEB), i->pod_uid = S(what), CA_OK, "");
+	leaf = en;
+	block_unfinished();
+	by = CA_REVOKE_MACHINE;
+	APPLY(receipt(lift_of(block()), 2));
+	assert_false(is_revoked(leaf));
+	MUST(ca_revoking_finish(w.ca, &err));
+	assert_true(is_revoked(leaf));
+}
+
+TEST(a_read_error_ends_no_lift_in_silence)
+{
+	each_kind(1);
+	apply_with_read_errors(receipt(lift_of(APPLIED(block())), 2));
+	assert_int_equal(standing(NULL), 0);
+}

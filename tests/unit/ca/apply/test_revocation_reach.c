@@ -1,5 +1,6 @@
 /* Which certificates a revocation takes, and how many fit the CRLs. */
 #include "../scene.h"
+#include "ca/apply/block.h"
 #include "ca/apply/offline.h"
 #include "ca/model/istiod_names.h"
 #include "ca/state/long_lived.h"
@@ -134,6 +135,36 @@ TEST(a_pods_uid_of_the_length_of_a_devices_is_no_device)
 	second = en;
 	ORDER(cmd_revoke(first));
 	assert_false(is_revoked(second));
+}
+
+TEST(an_operator_revokes_a_whole_device_and_a_crl_entry_only_one_certificate)
+{
+	for (int listed = 0; listed < 2; listed++) {
+		struct ca_revoked entry = {0};
+		struct ca_entry *first, *renewal;
+
+		scene_start_offline(1, CA_LEVEL_1_2);
+		ORDER(cmd_door());
+		ENTRY(door_leaf(), i->door = CA_DOOR_EST, CA_OK, "");
+		renewal = door_renewal(first = en);
+		APPLY(renewal);
+		memcpy(entry.serial, i->serial, CA_SERIAL_LEN);
+		if (listed)
+			MUST(revoke_listed(w.ca, &entry, &err));
+		else
+			ORDER(cmd_revoke(renewal));
+		assert_true(is_revoked(renewal));
+		assert_int_equal(is_revoked(first), !listed);
+	}
+}
+
+TEST(a_search_dates_an_offline_certificate_by_its_claim_and_others_by_the_log)
+{
+	const struct ca_select since = {.since_ms = 2000};
+
+	assert_true(
+	    ca_selects(&since, &(struct ca_issue){.offline_ms = 2000}, 1000));
+	assert_false(ca_selects(&since, &(struct ca_issue){0}, 1000));
 }
 
 TEST(a_revocation_reaches_certificates_of_an_earlier_longer_lifetime)
@@ -612,6 +643,16 @@ TEST(a_block_is_not_lifted_before_its_revocation_has_finished)
 	unfinished(WEB, false, w.index);
 	COMMAND(cmd_lift(CA_REVOKE_IDENTITY, WEB), 0, CA_CONFLICT,
 	    "still being revoked");
+}
+
+TEST(an_unfinished_revocation_stops_only_if_the_caller_takes_it_over)
+{
+	const struct ca_revoke web = {.by = CA_REVOKE_IDENTITY, .what = S(WEB)};
+
+	unfinished(WEB, false, w.index);
+	MUST(revoke_unfinished(w.ca, &web, false, &err));
+	MUST(revoke_unfinished(w.ca, &web, true, &err));
+	assert_int_equal(ca_revoking(w.ca, &err), E_NOTFOUND);
 }
 
 TEST(a_namespaces_block_does_not_concern_a_pod_of_that_name)
