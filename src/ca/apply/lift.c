@@ -3,6 +3,8 @@
  * A journaled lift can reach the log before or after a block that it names, and
  * from several nodes.  So the table LATE keeps, under each block's ID, the
  * earliest time at which a node lifted it. */
+#include <string.h>
+
 #include "ca/apply/block.h"
 #include "ca/apply/cover.h"
 #include "ca/model/words.h"
@@ -132,6 +134,10 @@ static enum code lift_late(struct ca *ca, const struct ca_revoke *lift,
 
 	if (rc != E_OK || last.by == 0 || s->all.n > 0)
 		return rc;
+	/* No pod has such a UID, but a machine of that name shares its walk. */
+	if (lift->by == CA_REVOKE_POD &&
+	    memchr(lift->what.p, '/', lift->what.len) != NULL)
+		return E_OK;
 	if ((rc = revoke_unfinished(ca, lift, true, e)) == E_OK)
 		return sweep_begin(ca, &last, out, e);
 	return rc == E_NOTFOUND ? E_OK : rc;

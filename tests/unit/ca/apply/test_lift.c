@@ -478,3 +478,24 @@ TEST(a_read_error_ends_no_lift_in_silence)
 	apply_with_read_errors(receipt(lift_of(APPLIED(block())), 2));
 	assert_int_equal(standing(NULL), 0);
 }
+
+TEST(a_pods_lift_does_not_stop_the_revocation_of_a_machine_of_that_name)
+{
+	struct ca_entry *leaf, *mistake;
+
+	each_kind(0);
+	ENTRY(world_issue(&w, WEB),
+	    (i->pod_uid = S("pod"), i->machine = S("m1")), CA_OK, "");
+	leaf = en;
+	by = CA_REVOKE_POD;
+	what = "east/m1";
+	mistake = APPLIED(block());
+	by = CA_REVOKE_MACHINE;
+	block_unfinished();
+	by = CA_REVOKE_POD;
+	APPLY(receipt(lift_of(mistake), 2));
+	MUST(ca_revoking_finish(w.ca, &err));
+	by = CA_REVOKE_MACHINE;
+	assert_int_equal(standing(NULL), 1);
+	assert_true(is_revoked(leaf));
+}
