@@ -144,3 +144,14 @@ TEST(a_certificate_that_cannot_be_encoded_is_not_signed)
 	w.ca->crypto.responder_tbs = cannot_encode;
 	ENTRY(certified(1, 1), 0, CA_BAD_SIGNATURE, "did not sign");
 }
+
+TEST(only_a_shared_issuers_responder_outlasts_the_offline_window_from_level_8)
+{
+	for (uint32_t level = CA_LEVEL_1_1; level <= CA_LEVEL_1_2; level++) {
+		scene_start_offline(1, level);
+		add_shared_issuer(SHARED);
+		assert_int_equal(ca_responder_window_s(view(), issuer(1)), 0);
+		assert_int_equal(ca_responder_window_s(view(), issuer(SHARED)),
+		    level == CA_LEVEL_1_2 ? 3 * DAY_S : 0);
+	}
+}
