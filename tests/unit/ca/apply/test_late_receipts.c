@@ -289,3 +289,162 @@ TEST(a_read_error_ends_no_sweep_in_silence)
 	apply_with_read_errors(ahead());
 	apply_with_read_errors(late(cmd_freeze()));
 }
+
+/* ---- Nonces and times of receipt ---- */
+
+TEST(from_level_8_a_nodes_clock_does_not_void_what_it_has_acknowledged)
+{
+	for (unsigned k = 0; at_level(k); k++) {
+		struct ca_entry *order = late(cmd_freeze());
+
+		pass_s(HOUR_S);
+		ENTRY(receipt(order, 2), 0, is_8 ? CA_OK : CA_EXPIRED,
+		    is_8 ? "" : "has expired");
+		ENTRY(late(cmd_select(0)),
+		    en->u.admin.expires_ms += CA_ENVELOPE_LIFE_MAX_MS,
+		    is_8 ? CA_OK : CA_BAD_FORMAT,
+		    is_8 ? "" : "at most one day");
+	}
+}
+
+TEST(a_command_that_a_quorum_refused_still_counts_from_a_journal)
+{
+	struct ca_entry *leaf, *order;
+
+	scene_start_offline(3, CA_LEVEL_1_2);
+	leaf = journaled(NULL);
+	world_bind(leaf);
+	c = cmd_revoke(leaf);
+	order = world_admin(&w, &c);
+	ENTRY(order, 0, CA_NOT_FOUND, "serial");
+	assert_int_equal(
+	    ca_envelope_find(w.ca, &order->u.admin, &err), E_NOTFOUND);
+	APPLY(leaf);
+	APPLY(receipt(order, 2));
+	assert_true(is_revoked(leaf));
+}
+
+TEST(a_journal_is_done_with_a_command_once_a_quorum_or_its_own_node_logged_it)
+{
+	struct ca_entry *order;
+
+	scene_start_offline(3, CA_LEVEL_1_2);
+	c = cmd_freeze();
+	order = APPLIED(world_admin(&w, &c));
+	MUST(ca_receipt_find(w.ca, receipt(order, 2), &err));
+
+	order = APPLIED(late(cmd_select(0)));
+	pass_s(1);
+	APPLY(receipt(order, 3));
+	MUST(ca_receipt_find(w.ca, receipt(order, 2), &err));
+	MUST(ca_receipt_find(w.ca, receipt(order, 3), &err));
+	assert_int_equal(
+	    ca_receipt_find(w.ca, receipt(order, 1), &err), E_NOTFOUND);
+}
+
+/* Logs node 2's receipt, and returns node 3's, a second earlier or later. */
+static struct ca_entry *second_receipt(struct ca_admin command, bool earlier)
+{
+	struct ca_entry *first, *second;
+
+	pass_s(10);
+	first = APPLIED(late(command));
+	second = receipt(first, 3);
+	second->offline_ms = earlier ? w.now_ms - 1000 : w.now_ms + 1000;
+	pass_s(10);
+	return second;
+}
+
+TEST(only_an_earlier_block_or_a_later_selection_adds_to_the_first_receipt)
+{
+	for (uint32_t level = CA_LEVEL_1_2; level <= CA_LEVEL_1_3; level++) {
+		scene_start_offline(3, level);
+		ENTRY(second_receipt(
+			  cmd_revoke(APPLIED(world_issue(&w, DB))), true),
+		    0, CA_REPLAYED, "already applied");
+		ENTRY(second_receipt(cmd_select(0), true), 0, CA_REPLAYED,
+		    "already applied");
+		APPLY(second_receipt(cmd_select(0), false));
+		apply_with_read_errors(second_receipt(cmd_freeze(), true));
+		ENTRY(second_receipt(
+			  cmd_revoke_all(CA_REVOKE_IDENTITY, DB), false),
+		    0, CA_REPLAYED, "already applied");
+	}
+}
+
+static struct ca_admin cmd_suspend(uint64_t node)
+{
+	return (struct ca_admin){
+	    .kind = CA_ADMIN_SUSPEND, .u.suspend = {.nodes = {node}, .n = 1}};
+}
+
+TEST(a_second_receipt_adds_nothing_to_the_suspension_of_any_node)
+{
+	scene_start_offline(3, CA_LEVEL_1_3);
+	for (uint64_t node = 1; node <= 3; node++)
+		ENTRY(second_receipt(cmd_suspend(node), true), 0, CA_REPLAYED,
+		    "already applied");
+}
+
+/* Merges a certificate that is dated ahead and expires then.  Returns until
+ * when revocations search further back. */
+static uint64_t searched_until_s(uint64_t ahead_ms, uint64_t not_after_s)
+{
+	uint64_t until_s;
+
+	ENTRY(journaled(NULL),
+	    (i->offline_ms = w.now_ms + ahead_ms, i->not_after_s = not_after_s),
+	    CA_OK, "");
+	MUST(meta_number(w.ca, META_AHEAD, &until_s, &err));
+	return until_s;
+}
+
+TEST(the_longer_search_lasts_until_the_last_certificate_dated_ahead_expires)
+{
+	uint64_t end_s;
+
+	scene_start_offline(3, CA_LEVEL_1_2);
+	end_s = now_s() + DAY_S;
+	assert_int_equal(searched_until_s(LATE_AHEAD_MS, end_s), 0);
+	assert_int_equal(searched_until_s(HOUR_MS, end_s), end_s);
+	assert_int_equal(searched_until_s(HOUR_MS, end_s - 1), end_s);
+	assert_int_equal(searched_until_s(HOUR_MS, end_s + 1), end_s + 1);
+}
+
+/* ---- What a node takes into its journal ---- */
+
+static enum ca_outcome may_journal(struct ca_admin command)
+{
+	MUST(ca_may_revoke_late(w.ca, 2, w.now_ms,
+	    &world_admin(&w, &command)->u.admin, &w.result, &err));
+	return w.result.outcome;
+}
+
+TEST(a_node_journals_only_a_lift_or_a_suspension_that_the_merge_will_take)
+{
+	struct ca_admin lift = cmd_lift(CA_REVOKE_NAMESPACE, "app");
+
+	scene_start_offline(3, CA_LEVEL_1_3);
+	lift.u.revoke.block_ids =
+	    span_of(world_get(&w, CA_NONCE_LEN), CA_NONCE_LEN);
+	EXPECT(may_journal(lift), CA_OK, "");
+	lift.u.revoke.by = CA_REVOKE_SERIAL;
+	EXPECT(may_journal(lift), CA_BAD_FORMAT, "cannot be lifted");
+	EXPECT(may_journal(cmd_suspend(3)), CA_OK, "");
+	EXPECT(may_journal(cmd_suspend(9)), CA_NOT_FOUND, "there is no node 9");
+}
+
+TEST(a_full_crl_keeps_only_selections_out_of_the_journal_and_only_from_level_8)
+{
+	for (unsigned k = 0; at_level(k); k++) {
+		struct ca_entry *leaf = APPLIED(world_issue(&w, WEB));
+		struct ca_crl crl = *ca_view_crl(view(), issuer(1)->key_id);
+
+		crl.frozen_entries = CA_CRL_ENTRIES_MAX;
+		MUST(view_put(w.ca, CA_T_CRL,
+		    span_of(crl.issuer, CA_KEY_ID_LEN), row_crl, &crl, &err));
+		EXPECT(may_journal(cmd_select(0)), is_8 ? CA_CONFLICT : CA_OK,
+		    is_8 ? "room for only 0 more" : "");
+		EXPECT(may_journal(cmd_revoke(leaf)), CA_OK, "");
+	}
+}
