@@ -3,8 +3,10 @@
 #include "../scene.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/offline_crl.h"
+#include "ca/apply/restore.h"
 
-/* What node 1 is about to sign. */
+static uint64_t signer; /* the issuer whose CRLs a test makes */
+/* What it is about to sign. */
 static struct {
 	uint64_t number, this_s, next_s, key;
 	struct crl_rows rows;
@@ -14,7 +16,7 @@ static struct ca_entry *web, *db;
 
 static const struct ca_crl *logged(void)
 {
-	return ca_view_crl(view(), issuer(1)->key_id);
+	return ca_view_crl(view(), issuer(signer)->key_id);
 }
 
 static void set_window(uint64_t hours)
@@ -25,6 +27,7 @@ static void set_window(uint64_t hours)
 
 void before_each(void)
 {
+	signer = 1;
 	world_open(&w);
 	en = world_genesis(&w);
 	en->format = CA_LEVEL_1_2;
@@ -45,7 +48,7 @@ static void begin(void)
 	draft.number = logged()->number + 1;
 	draft.this_s = logged()->this_s;
 	draft.next_s = logged()->next_s;
-	draft.key = 1;
+	draft.key = signer;
 }
 
 static void list(const struct ca_entry *leaf)
@@ -63,7 +66,7 @@ static struct ca_entry *signed_draft(void)
 	FREED struct buf der = {0};
 
 	assert_true(
-	    w.ca->crypto.crl_tbs(NULL, &der, issuer(1)->cert, draft.number,
+	    w.ca->crypto.crl_tbs(NULL, &der, issuer(signer)->cert, draft.number,
 		draft.this_s, draft.next_s, draft.rows.v, draft.rows.n, &err));
 	if (draft.padded)
 		buf_add_u8(&der, 0);
@@ -260,4 +263,210 @@ TEST(it_needs_level_8)
 	set_window(24);
 	sign_crl(1);
 	OFFLINE(0, CA_NOT_ALLOWED, "level 8");
+}
+
+TEST(it_cannot_be_an_issuers_first_crl)
+{
+	signer = 2;
+	APPLY(world_freeze(&w, 2));
+	OFFLINE(0, CA_NOT_ALLOWED, "no current issuer");
+}
+
+TEST(it_may_renew_the_dates_and_repeat_the_serials_of_the_last_one)
+{
+	OFFLINE(list(web), CA_OK, "");
+	pass_s(60);
+	OFFLINE((list(web), list(db), draft.next_s = now_s() + CA_CRL_LIFE_S),
+	    CA_OK, "");
+	assert_true(is_listed(web) && is_listed(db));
+}
+
+/* A holder may not know yet that the window is closed. */
+TEST(a_shared_issuers_is_taken_if_there_ever_was_a_window)
+{
+	set_window(0);
+	add_shared_issuer(SHARED);
+	signer = SHARED;
+	OFFLINE(0, CA_OK, "");
+}
+
+static struct ca_offline_crl read_draft(void)
+{
+	struct ca_offline_crl crl;
+
+	MUST(ca_offline_crl_read(&w.ca->crypto, view(),
+	    signed_draft()->u.offline_crl, now_s(), &crl, &err));
+	return crl;
+}
+
+static enum code judge_draft(const struct ca_offline_crl *held)
+{
+	const struct ca_offline_crl crl = read_draft();
+
+	return ca_offline_crl_judge(w.ca, view(), &crl, held, now_s(), &err);
+}
+
+TEST(it_must_also_follow_the_one_that_a_node_holds_outside_the_log)
+{
+	struct ca_offline_crl held;
+
+	begin();
+	list(web);
+	held = read_draft();
+	REFUSED(judge_draft(&held), E_EXISTS, "not newer than CRL 2");
+	begin();
+	draft.number++;
+	MUST(judge_draft(NULL));
+	REFUSED(judge_draft(&held), E_DENIED, "omits a certificate");
+	list(web);
+	MUST(judge_draft(&held));
+}
+
+TEST(a_serial_that_has_expired_by_the_merge_is_not_revoked)
+{
+	OFFLINE(list(web), CA_OK, "");
+	pass_s(web->u.issue.not_after_s - now_s());
+	sign_crl(1);
+	assert_false(is_revoked(web));
+}
+
+/* ---- The rows of the next CRL ---- */
+
+TEST(a_revoked_certificate_is_alive_until_it_expires)
+{
+	ORDER(cmd_revoke(web));
+	for (uint64_t after_s = 0; after_s < 2; after_s++) {
+		struct ca_revoked *rows;
+		size_t n;
+
+		MUST(ca_revoked_alive(w.ca, issuer(1)->key_id,
+		    web->u.issue.not_after_s + after_s, &rows, &n, &err));
+		free(rows);
+		assert_int_equal(n, 1 - after_s);
+	}
+}
+
+TEST(the_next_crl_gets_no_rows_if_the_offline_crls_bytes_are_lost)
+{
+	const struct ca_db store = mem_db(&w.mem);
+	uint8_t key[CA_KEY_ID_LEN + 8];
+	struct ca_revoked *rows;
+	size_t n;
+
+	OFFLINE(list(web), CA_OK, "");
+	ORDER(cmd_revoke(db));
+	memcpy(key, issuer(1)->key_id, CA_KEY_ID_LEN);
+	put_u64be(key + CA_KEY_ID_LEN, logged()->number);
+	MUST(store.ops->del(
+	    store.ctx, CA_T_CRL_BYTES, span_of(key, sizeof(key)), &err));
+	REFUSED(
+	    ca_crl_rows(w.ca, key, &rows, &n, &err), E_CORRUPT, "has no bytes");
+	assert_null(rows);
+	assert_int_equal(n, 0);
+}
+
+static enum code read_too_many(
+    struct span tbs, struct ca_revoked **rows, size_t *n, struct err *e)
+{
+	(void)tbs;
+	*n = CA_CRL_ROWS_MAX + 1;
+	*rows = calloc(*n, sizeof(**rows));
+	return *rows != NULL ? E_OK : err_nomem(e);
+}
+
+TEST(its_serials_do_not_take_the_next_crl_over_the_limit)
+{
+	struct ca_revoked *rows;
+	size_t n;
+
+	OFFLINE(list(web), CA_OK, "");
+	w.ca->crypto.crl_rows = read_too_many;
+	MUST(ca_crl_rows(w.ca, issuer(1)->key_id, &rows, &n, &err));
+	free(rows);
+	assert_int_equal(n, CA_CRL_ROWS_MAX);
+}
+
+TEST(a_crl_whose_issuer_has_no_node_counts_until_a_day_after_its_expiry)
+{
+	const struct ca_crl *crl;
+	uint8_t id[CA_KEY_ID_LEN];
+
+	COMMAND(cmd_policy(), c.u.set_policy.delegated_ttl_s = 365 * DAY_S,
+	    CA_OK, "");
+	ORDER(cmd_delegate(&w, "east", "istiod"));
+	fake_key_id(id, fake_key(&w, "istiod"));
+	crl = ca_view_crl(view(), id);
+	assert_true(ca_crl_counts(view(), crl, crl->next_s + 1));
+	assert_false(ca_crl_counts(view(), crl, crl->next_s + DAY_S));
+}
+
+/* ---- Key copies, and the heir of a lost node ---- */
+
+static void keep_key_copies(void)
+{
+	c = (struct ca_admin){
+	    .kind = CA_ADMIN_SET_POLICY, .u.set_policy = view()->policy};
+	c.u.set_policy.version++;
+	c.u.set_policy.key_copies = true;
+	must(c);
+}
+
+static uint64_t ceiling(void)
+{
+	return ca_crl_ceiling(issuer(signer), logged());
+}
+
+TEST(with_key_copies_a_nodes_own_issuer_has_a_ceiling_on_its_numbers)
+{
+	scene_start_offline(2, CA_LEVEL_1_3);
+	add_shared_issuer(SHARED);
+	pass_s(60);
+	signer = 2;
+	OFFLINE(draft.number = ceiling() + 1, CA_OK, "");
+	keep_key_copies();
+	signer = 1;
+	OFFLINE(draft.number = ceiling() + 1, CA_NOT_ALLOWED,
+	    "used up the CRL numbers");
+	OFFLINE(draft.number = ceiling(), CA_OK, "");
+	signer = SHARED;
+	OFFLINE(draft.number = ceiling() + 1, CA_OK, "");
+}
+
+/* Node 3 becomes the heir of node 2, whose issuer is then the signer. */
+static void restore_node_2(void)
+{
+	struct ca_admin restore = {
+	    .kind = CA_ADMIN_RESTORE, .u.restore.lost = 2};
+
+	scene_start_offline(2, CA_LEVEL_1_3);
+	keep_key_copies();
+	fill_node(&w, &restore.u.restore.heir, 3);
+	restore.u.restore.heir.cluster = S("cluster2");
+	ORDER(restore);
+	signer = 2;
+}
+
+TEST(a_lost_nodes_crl_does_not_free_a_number_that_its_heir_may_have_signed)
+{
+	uint64_t frozen;
+
+	restore_node_2();
+	assert_int_equal(logged()->dirty_index, w.index);
+	frozen = ceiling() + 1;
+	pass_s(2);
+	ENTRY(world_freeze(&w, 2), en->u.freeze_crl.number = frozen, CA_OK, "");
+	OFFLINE(0, CA_OK, "");
+	pass_s(2);
+	ENTRY(world_freeze(&w, 2), en->u.freeze_crl.number = frozen,
+	    CA_CONFLICT, "next CRL");
+	ENTRY(world_freeze(&w, 2), en->u.freeze_crl.number = frozen + 1, CA_OK,
+	    "");
+}
+
+TEST(an_heir_stays_one_when_operators_change_its_record)
+{
+	restore_node_2();
+	COMMAND(
+	    cmd_node(&w, 3), c.u.set_node.cluster = S("cluster2"), CA_OK, "");
+	assert_int_equal(ca_view_node(view(), 3)->heir_of, 2);
 }
