@@ -278,17 +278,22 @@ static bool read_renewal(
 	return ok;
 }
 
-/* Returns a time before the revocation of "ours", whose link is the first. */
-static uint64_t revoked_in_a_partition_at_level_7(void)
+static void read_partitions(void)
 {
-	const struct ca_level next = {CA_LEVEL_1_2, S("1.2.0")};
-
 	w.quick = true;
 	read_chain = w.ca->crypto.upstream;
 	w.ca->crypto.upstream = read_renewal;
 	read_whole = w.ca->crypto.upstream_crl;
 	w.ca->crypto.upstream_crl = read_part;
 	w.ca->crypto.upstream_crl_facts = read_stored_part;
+}
+
+/* Returns a time before the revocation of "ours", whose link is the first. */
+static uint64_t revoked_in_a_partition_at_level_7(void)
+{
+	const struct ca_level next = {CA_LEVEL_1_2, S("1.2.0")};
+
+	read_partitions();
 	ORDER(own());
 	pass_s(100);
 	ENTRY(world_entry(&w, CA_UPSTREAM_CRL),
@@ -330,4 +335,79 @@ TEST(an_older_complete_crl_that_a_node_fetches_lifts_no_revocation)
 	APPLY(fetched("mid", now_s(), false));
 	assert_false(view()->links[2].facts.revoked);
 	assert_int_equal(view()->upstream_crls_n, 2);
+}
+
+TEST(
+    at_level_7_a_renewals_partition_replaces_a_newer_one_of_another_certificate)
+{
+	read_partitions();
+	COMMAND(
+	    own(), TO->crls[0] = partition("ours", now_s(), false), CA_OK, "");
+	renew_with(partition("renewed", now_s() - 50, false));
+	assert_int_equal(view()->links[0].facts.this_s, now_s() - 50);
+}
+
+/* ---- Level 8 ---- */
+
+TEST(from_level_8_only_a_corporate_anchor_needs_crls)
+{
+	scene_start_offline(1, CA_LEVEL_1_2);
+	COMMAND(own(), TO->crls[1] = SPAN_EMPTY, CA_OK, "");
+	pass_s(DAY_S);
+	COMMAND(anchored(), TO->crls[1] = SPAN_EMPTY, CA_BAD_FORMAT,
+	    "certificate 2 of the chain is missing");
+	ORDER(anchored());
+	COMMAND(anchored(), TO->crls[1] = SPAN_EMPTY, CA_OK, "");
+	COMMAND(under("other", CA_ANCHOR_OWN),
+	    (TO->crls[1] = SPAN_EMPTY, c.force = true), CA_OK, "");
+}
+
+/* A CRL never expires, can list only "ours", and then has the higher number. */
+static bool read_numbered(struct span crl, struct span ca_cert,
+    struct span below, struct ca_crl_facts *out, struct err *why)
+{
+	bool ok = read_whole(crl, ca_cert, below, out, why);
+
+	out->next_s = UINT64_MAX;
+	out->number = S(out->revoked ? "2" : "1");
+	out->revoked = out->revoked && span_eq_str(below, "ours");
+	return ok;
+}
+
+static bool read_stored_numbered(struct span crl, struct span ca_cert,
+    struct span below, struct ca_crl_facts *out)
+{
+	return read_numbered(crl, ca_cert, below, out, NULL);
+}
+
+static void start_with_numbered_crls(void)
+{
+	scene_start_offline(1, CA_LEVEL_1_2);
+	read_partitions();
+	w.ca->crypto.upstream_crl = read_numbered;
+	w.ca->crypto.upstream_crl_facts = read_stored_numbered;
+	ORDER(own());
+	pass_s(10);
+}
+
+TEST(a_crl_with_a_lower_number_that_comes_with_a_chain_lifts_no_revocation)
+{
+	start_with_numbered_crls();
+	APPLY(fetched("mid", now_s(), true));
+	pass_s(10);
+	renew_with(corporate_crl("mid", now_s(), false));
+	assert_true(span_eq_str(view()->links[2].cert, "ours"));
+	assert_true(view()->links[2].facts.revoked);
+}
+
+TEST(a_replaced_crls_age_is_noted_unless_it_is_zero_or_too_large_for_its_field)
+{
+	start_with_numbered_crls();
+	APPLY(fetched("mid", now_s(), false));
+	assert_int_equal(view()->links[0].row->ages_s[0], 10);
+	APPLY(fetched("mid", now_s(), true));
+	assert_int_equal(view()->links[0].row->ages_s[0], 10);
+	pass_s(UINT32_MAX + 2ULL);
+	APPLY(fetched("mid", now_s(), true));
+	assert_int_equal(view()->links[0].row->ages_s[0], 10);
 }

@@ -2,6 +2,7 @@
  * for the next (ADR 90). */
 #include "../scene.h"
 #include "base/text.h"
+#include "ca/apply/superseded.h"
 #include "ca/apply/upgrade.h"
 #include "ca/query/chains.h"
 
@@ -316,4 +317,115 @@ TEST(a_state_with_more_chains_than_its_level_keeps_is_corrupt)
 	start(CA_LEVEL_1_3, 0);
 	renew(KEPT);
 	expect_corrupt_with_one_more();
+}
+
+TEST(a_chain_is_superseded_by_another_anchor_or_by_its_own_beginning)
+{
+	struct ca_upstream u;
+
+	start(CA_LEVEL_1_3, 0);
+	u = renewal().u.set_upstream.to;
+	renew(1);
+	u.anchor = CA_ANCHOR_CORPORATE;
+	COMMAND(cmd_upstream(u, "root"), c.force = true, CA_OK, "");
+	assert_int_equal(view()->superseded_n, 2);
+	u.certs_n--;
+	COMMAND(cmd_upstream(u, "root"), c.force = true, CA_OK, "");
+	assert_int_equal(view()->superseded_n, 3);
+}
+
+TEST(certificates_from_before_a_lower_ttl_max_hold_a_chain)
+{
+	const uint64_t until_ms = w.now_ms + DAY_S * 1000;
+
+	start(CA_LEVEL_1_3, 0);
+	COMMAND(cmd_policy(), c.u.set_policy.ttl_max_s = HOUR_S, CA_OK, "");
+	renew(1);
+	assert_true(oldest()->renewed_ms >= until_ms);
+}
+
+TEST(level_8_drops_the_oldest_chain_even_for_one_that_has_expired)
+{
+	start(CA_LEVEL_1_2, 0);
+	renew(KEPT_AT_8 - 1);
+	corporate_end_s = now_s() + DAY_S;
+	renew(1);
+	pass_s(2 * DAY_S);
+	corporate_end_s = now_s() + 1000 * DAY_S;
+	renew(1);
+	assert_null(kept(0));
+	assert_null(kept(KEPT_AT_8));
+	assert_int_equal(view()->superseded_n, KEPT_AT_8 - 1);
+}
+
+TEST(the_previous_roots_chains_stay_until_it_is_withdrawn)
+{
+	start(CA_LEVEL_1_2, 0);
+	renew(KEPT_AT_8);
+	ORDER(cmd_announce());
+	COMMAND(cmd_take_over(), c.force = true, CA_OK, "");
+	COMMAND(cmd_upstream(corporate_chain("top", CA_ANCHOR_OWN), "next"),
+	    c.force = true, CA_OK, "");
+	assert_int_equal(view()->superseded_n, KEPT_AT_8);
+	COMMAND(cmd_bundle(&w, "td", NULL),
+	    (c.u.set_trust_bundle.of = CA_BUNDLE_LAST, c.force = true,
+		sign_bundle(&c, "next")),
+	    CA_OK, "");
+	assert_int_equal(view()->superseded_n, 0);
+}
+
+/* ---- Other CAs under a chain ---- */
+
+static const struct ca_superseded replaced = {
+    .chain.not_after_s = 900, .changed_ms = 100};
+
+TEST(only_an_unrevoked_istiod_from_before_the_change_holds_a_chain)
+{
+	static const struct {
+		const char *name;
+		enum ca_issuer_state state;
+		uint64_t added_ms, end_s;
+	} rows[] = {
+	    {"east.istiod", CA_ISSUER_ACTIVE, 100, 500},
+	    {"east.istiod", CA_ISSUER_ACTIVE, 101, 0},
+	    {"east.istiod", CA_ISSUER_REVOKED, 100, 0},
+	    {"east" CA_FORMER_SUFFIX, CA_ISSUER_ACTIVE, 100, 0},
+	};
+
+	for (size_t r = 0; r < ROWS(rows); r++) {
+		struct ca_issuer is = {.name = S(rows[r].name),
+		    .state = rows[r].state,
+		    .added_ms = rows[r].added_ms,
+		    .not_after_s = 500};
+		const struct ca_view v = {.issuers = &is, .issuers_n = 1};
+
+		assert_int_equal(
+		    superseded_other_cas_end_s(&v, &replaced), rows[r].end_s);
+	}
+}
+
+TEST(only_an_import_from_before_the_change_holds_a_chain)
+{
+	static const struct {
+		enum ca_bundle_of of;
+		size_t certs_n;
+		uint64_t changed_ms, end_s;
+	} rows[] = {
+	    {CA_BUNDLE_OTHERS, 1, 100, 900},
+	    {CA_BUNDLE_OTHERS, 1, 101, 0},
+	    {CA_BUNDLE_OTHERS, 0, 100, 0},
+	    {CA_BUNDLE_NEXT, 1, 100, 0},
+	};
+
+	for (size_t r = 0; r < ROWS(rows); r++) {
+		struct ca_bundle b = {.trust_domain = S("td"),
+		    .of = rows[r].of,
+		    .certs_n = rows[r].certs_n,
+		    .changed_ms = rows[r].changed_ms};
+		const struct ca_view v = {
+		    .trust_domain = S("td"), .bundles = &b, .bundles_n = 1};
+
+		assert_int_equal(
+		    superseded_other_cas_end_s(&v, &replaced), rows[r].end_s);
+	}
 }
