@@ -467,3 +467,20 @@ TEST(every_command_of_both_entries_counts)
 	assert_null(related_change(v, &request, world_envelope(&w, theirs, 1)));
 	ca_view_unref(v);
 }
+
+TEST(at_level_9_the_reason_tells_a_clusters_registration_from_its_keys)
+{
+	struct ca_admin mine = cmd_cluster(&w, "west"), theirs = mine;
+	struct ca_envelope request = {.commands = &mine, .commands_n = 1};
+	struct ca_view *v = world_view(&w);
+
+	v->level = CA_LEVEL_1_3;
+	assert_string_equal(
+	    related_change(v, &request, world_admin(&w, &theirs)),
+	    "the registration of a cluster on which it depends");
+	theirs.u.set_cluster.keys_node = 2;
+	assert_string_equal(
+	    related_change(v, &request, world_admin(&w, &theirs)),
+	    "the cluster's service-account signing keys");
+	ca_view_unref(v);
+}

@@ -45,3 +45,18 @@ TEST(level_7_has_neither)
 	COMMAND(cmd_node(&w, 2), c.u.set_node.removed = true, CA_OK, "");
 	assert_int_equal(view()->upstream.sequence, 0);
 }
+
+TEST(the_endpoints_id_needs_its_scheme)
+{
+	scene_start_offline(2, CA_LEVEL_1_2);
+	ENTRY(svid(), i->uri = S("td" PATH), CA_NOT_ALLOWED, "no node");
+}
+
+TEST(a_removal_does_not_lower_a_sequence_that_is_ahead_of_the_logs_time)
+{
+	scene_start_offline(3, CA_LEVEL_1_2);
+	ORDER(cmd_remove_node(2));
+	ORDER(cmd_upstream(corporate_chain("top", CA_ANCHOR_OWN), "root"));
+	ORDER(cmd_remove_node(3));
+	assert_int_equal(view()->upstream.sequence, ca_time_ms(w.ca) + 1);
+}

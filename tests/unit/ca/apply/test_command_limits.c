@@ -253,3 +253,15 @@ TEST(a_former_issuer_is_new_has_a_p256_key_and_needs_no_crl)
 	add_node(4);
 	assert_false(ca_is_former(issuer(4)));
 }
+
+TEST(a_policys_recovery_cluster_is_a_clusters_name)
+{
+	struct ca_policy p;
+
+	fill_policy(&p);
+	p.recovery_cluster = S("east");
+	MUST(ca_policy_check(&p, 1, &err));
+	p.recovery_cluster = S("east/1");
+	REFUSED(
+	    ca_policy_check(&p, 1, &err), E_INVAL, "recovery_cluster must be");
+}
