@@ -19,3 +19,5 @@ LDFLAGS_test_keygen := -Wl,--wrap=sandbox_isolate,--wrap=sandbox_lock_keygen \
 LDFLAGS_test_requests := -Wl,--wrap=recvmmsg
 # test_key_files counts how often a folder is synced, and lets a file be denied or cut.
 LDFLAGS_test_key_files := -Wl,--wrap=fs_sync_parent,--wrap=open,--wrap=fstat
+# test_seal_key has a disk that fails.
+LDFLAGS_test_seal_key := -Wl,--wrap=fs_sync_parent,--wrap=fstat,--wrap=read

@@ -96,6 +96,26 @@ TEST(no_change_to_its_head_and_no_cut_goes_unnoticed)
 	}
 }
 
+TEST(what_has_no_whole_head_or_an_empty_file_is_no_copy)
+{
+	static const size_t places[] = {0, 7, 8}; /* magic, version, HSM */
+	FREED struct buf copy = {0};
+	struct key_source source;
+
+	begin(&copy, false);
+	REFUSED(key_copy_read(&source, span_of(copy.p, copy.len - 1), &err),
+	    E_CORRUPT, "not a copy");
+	for (size_t i = 0; i < ROWS(places); i++) {
+		copy.p[places[i]] ^= 2;
+		REFUSED(key_copy_read(&source, buf_span(&copy), &err),
+		    E_CORRUPT, "not a copy");
+		copy.p[places[i]] ^= 2;
+	}
+	HOLDS(key_copy_add_file(&copy, span_of(filler, 0)));
+	REFUSED(key_copy_read(&source, buf_span(&copy), &err), E_CORRUPT,
+	    "damaged");
+}
+
 TEST(the_number_and_size_of_its_files_are_limited)
 {
 	FREED struct buf many = {0}, large = {0};

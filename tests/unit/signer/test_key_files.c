@@ -1,6 +1,5 @@
 /* The files of a signer's folder, read without a signer process. */
-#include "../rsa.h"
-#include "one.h"
+#include "folder.h"
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -10,7 +9,6 @@
 #include <sodium.h>
 
 #include "base/fs.h"
-#include "signer/rsa_store.h"
 
 static const uint8_t file_key[RSA_FILE_KEY_LEN] = {1};
 static struct signer_keys keys;
@@ -66,20 +64,6 @@ void after_each(void)
 	rsa_store_close(store);
 	store = NULL;
 	world_close(&w);
-}
-
-static const char *path_of(const char *name)
-{
-	static char path[PATH_MAX];
-
-	MUST(fs_join(path, sizeof(path), w.dir, name, &err));
-	return path;
-}
-
-static void put_file(const char *name, struct span content)
-{
-	unlink(path_of(name));
-	MUST(fs_create(path_of(name), content, 0600, &err));
 }
 
 TEST(only_the_keys_of_a_release_before_1_0_are_refused_by_version)
@@ -141,21 +125,6 @@ TEST(the_log_key_of_a_folder_signs_its_vote)
 	assert_int_equal(crypto_sign_verify_detached(
 			     sig, (const uint8_t *)"head", 4, w.own_log_key),
 	    0);
-}
-
-/* A new key, sealed under `under`.  name: what its file should be called. */
-static void new_key(struct buf *spki, struct buf *file,
-    char name[RSA_FILE_NAME_SIZE], const uint8_t *under)
-{
-	EVP_PKEY *key = rsa_key(2048);
-	uint8_t *der = NULL;
-	int len = i2d_PrivateKey(key, &der);
-
-	MUST(pki_key_spki(spki, key, &err));
-	MUST(rsa_file_seal(file, span_of(der, (size_t)len), under, &err));
-	MUST(rsa_file_name(name, buf_span(spki), &err));
-	OPENSSL_free(der);
-	EVP_PKEY_free(key);
 }
 
 static void reopen(int keygen_fd)
@@ -257,6 +226,17 @@ TEST(a_key_that_any_issuer_has_is_not_offered_again_and_is_ready_to_sign)
 	assert_non_null(signing);
 	MUST(keys_find(&keys, issuers[0].spki, &found, &err));
 	assert_ptr_equal(found->signing, signing);
+	keys_close(&keys);
+}
+
+TEST(an_issuer_key_that_does_not_match_its_public_half_fails_the_warm_up)
+{
+	struct buf *spki = &keys.issuers[0][0].spki;
+
+	MUST(keys_open(&keys, w.dir, NULL, &err));
+	HOLDS(buf_add_span(spki, buf_span(&w.other_spki)));
+	REFUSED(
+	    keys_warm_up(&keys, &err), E_CORRUPT, "does not match its point");
 	keys_close(&keys);
 }
 
