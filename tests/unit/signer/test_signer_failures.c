@@ -36,6 +36,10 @@ FAILS_LATE(crypto_sign_ed25519_pk_to_curve25519, int, -1,
     (uint8_t *to, const uint8_t *key), (to, key))
 FAILS_LATE(crypto_sign_ed25519_sk_to_curve25519, int, -1,
     (uint8_t *to, const uint8_t *key), (to, key))
+FAILS_LATE(crypto_box_keypair, int, -1,
+    (uint8_t *key, uint8_t *secret), (key, secret))
+FAILS_LATE(crypto_scalarmult_base, int, -1,
+    (uint8_t *key, const uint8_t *secret), (key, secret))
 FAILS_LATE(crypto_box_seal, int, -1,
     (uint8_t *to, const uint8_t *p, unsigned long long n, const uint8_t *key),
     (to, p, n, key))
@@ -204,11 +208,19 @@ static bool creates_keys(void)
 	return rc == E_OK;
 }
 
+static bool derives_files_key(void)
+{
+	uint8_t key[SIGNER_SEAL_LEN];
+
+	return signer_node_files_key(w.dir, key, &err) == E_OK;
+}
+
 TEST(keys_are_neither_made_nor_opened_without_guarded_memory)
 {
 	world_open(&w);
 	fails_closed(opens_keys);
 	fails_closed(creates_keys);
+	fails_closed(derives_files_key);
 	world_close(&w);
 }
 
@@ -273,6 +285,36 @@ TEST(a_shared_key_is_sealed_and_opened_without_a_failure_and_until_it_expires)
 	MUST(shared_keys_open(
 	    &keys, &v, &(struct ca_share){.issuer = {2}}, no_wrap, 150, &err));
 	assert_null(shared_keys_find(keys.shared, issuers[1].spki));
+	keys_close(&keys);
+	world_close(&w);
+}
+
+static bool makes_wrapped(void)
+{
+	static const uint8_t mesh_key[CA_MESH_KEY_LEN];
+	const struct ca_view level_8 = {.level = CA_LEVEL_1_2};
+
+	return shared_keys_next(&keys, CA_KEY_P256, &level_8, mesh_key,
+		   &made[1], &err) == E_OK;
+}
+
+static bool unwraps(void)
+{
+	struct ca_share own = {.issuer = {1}, .from = 1};
+
+	memcpy(own.sealed, made[1].wrapping.sealed, CA_SEALED_LEN);
+	return shared_keys_open(
+		   &keys, &v, &own, made[1].wrapping.kept, 1, &err) == E_OK;
+}
+
+TEST(a_wrapped_key_is_neither_made_nor_opened_past_a_failed_call)
+{
+	world_open(&w);
+	MUST(keys_open(&keys, w.dir, NULL, &err));
+	add_issuers();
+	fails_closed(makes_wrapped);
+	issuers[1].spki = ca_issuer_spki(&made[1], 0);
+	fails_closed(unwraps);
 	keys_close(&keys);
 	world_close(&w);
 }
