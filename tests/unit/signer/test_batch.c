@@ -82,3 +82,23 @@ TEST(a_request_ends_before_a_leaf_that_is_invalid_or_does_not_fit)
 	assert_int_equal(ask_batch(CA_PROOF_LEAVES), 2);
 	assert_int_equal(signer_asked(s), 7);
 }
+
+TEST(leaves_go_without_a_proof_if_the_batch_cannot_be_signed)
+{
+	EVP_PKEY_CTX *not_ready = EVP_PKEY_CTX_new(w.other, NULL);
+	EVP_PKEY_CTX *const signing[] = {NULL, not_ready};
+	static struct signer_answer a;
+
+	for (size_t i = 0; i < ROWS(signing); i++) {
+		struct leaf_batch b = {0};
+
+		while (b.certs.n < SIGNER_BATCH_MIN) {
+			b.answers[b.certs.n] = &a;
+			batch_proof_add(&b.certs, span_str("a certificate"));
+		}
+		leaf_batch_prove(
+		    &b, &(struct leaf_issuer){.signing = signing[i]});
+		assert_int_equal(a.batch_proof_len, 0);
+	}
+	EVP_PKEY_CTX_free(not_ready);
+}

@@ -14,7 +14,7 @@ static struct msg_reply reply;
 static size_t reply_bytes;
 static int send_errno, poll_errno; /* for the next call; 0: it works */
 static int polls;
-static bool no_memory;
+static bool no_memory, poll_in_vain;
 static int last_words = -1; /* a file that the signer writes as it ends */
 
 _Noreturn void __wrap_child_main(
@@ -67,6 +67,8 @@ int __wrap_poll(struct pollfd *p, nfds_t n, int timeout_ms)
 	polls++;
 	if (poll_errno != 0)
 		return fail_once(&poll_errno);
+	if (poll_in_vain)
+		return 0;
 	ready = __real_poll(p, n, timeout_ms);
 	if (ready >= 0)
 		errno = EINTR; /* as if an earlier call had left it */
@@ -88,6 +90,7 @@ void after_each(void)
 {
 	signer_stop(s);
 	s = NULL;
+	poll_in_vain = false;
 }
 
 /* kind 0: it sends nothing.  cut: bytes that are missing. */
@@ -129,6 +132,45 @@ TEST(a_reply_that_is_cut_short_is_malformed)
 {
 	start(MSG_OPEN_SHARE, 1);
 	GONE(call(), "malformed reply");
+}
+
+TEST(a_leaf_whose_batch_proof_is_too_long_is_malformed)
+{
+	reply.u.leaf.batch_proof_len = CA_PROOF_MAX + 1;
+	start(MSG_OPEN_SHARE, 0); /* there these bytes mean something else */
+	MUST(call());
+	start(MSG_LEAF, 0);
+	reply.u.leaf.batch_proof_len = 0;
+	ask(1, &leaf);
+	GONE(signer_receive(s, &answer, &err), "malformed reply");
+}
+
+TEST(a_silent_signer_gets_ten_seconds_and_one_with_an_hsm_a_minute)
+{
+	static const struct {
+		struct signer_config config;
+		int polls; /* of a second each */
+	} rows[] = {{{.token = NULL}, 10}, {{.token = "pkcs11:"}, 60}};
+
+	reply_bytes = 0;
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		signer_stop(s);
+		poll_in_vain = false;
+		MUST(signer_start(&s, &rows[i].config, &err));
+		poll_in_vain = true;
+		polls = 0;
+		GONE(call(), "does not answer");
+		assert_int_equal(polls, rows[i].polls);
+	}
+}
+
+TEST(a_signer_that_is_gone_gives_an_error_and_not_an_empty_key_copy)
+{
+	FREED struct buf copy = {0};
+
+	start(0, 0);
+	send_errno = EPIPE;
+	GONE(signer_key_copy(s, &copy, &err), "has exited");
 }
 
 TEST(a_socket_that_lacks_memory_is_full_and_the_signer_is_still_there)

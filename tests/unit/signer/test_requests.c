@@ -147,6 +147,15 @@ TEST(a_batch_that_is_too_large_or_mixes_issuers_ends_the_signer)
 	ends(1, "what=leaf");
 }
 
+TEST(a_batch_with_a_message_that_is_no_leaf_ends_the_signer)
+{
+	const struct msg_leaf batch[] = {{.kind = MSG_LEAF}, {.kind = MSG_CRL}};
+
+	start();
+	send_padded(batch, sizeof(batch), 0);
+	ends(1, "what=leaf");
+}
+
 TEST(a_part_continues_an_entry_within_its_length_or_begins_it_again)
 {
 	start();
