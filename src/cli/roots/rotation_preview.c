@@ -106,8 +106,8 @@ static void print_cost(FILE *f, struct session *s, const struct preview *p)
 		    when);
 	} else if (!p->cost.applies) {
 		(void)fputs("With --force, it would cut off no workload, "
-			    "because the previous root has cross-certified the "
-			    "new one.\n",
+			    "because the roots that proxies have also verify "
+			    "the new one.\n",
 		    f);
 	} else {
 		(void)fputs("If you run it now with --force:\n", f);

@@ -121,6 +121,10 @@ def take_step(w, step, how):
     if how == "wait":
         weather.advance(w, wait_s(m, step) + HOUR)
         check_all(w)
+    if m.level >= 9:  # earlier releases have no dry run
+        planned = do(w, "root", "rotate", "--dry-run", "-o", "json").json()["step"]
+        if planned != step:
+            raise Violation("L7", f"the dry run before step {step} names step {planned}")
     last_used = [c.time for c in m.certificates if step == 3 and c.root is m.last_root]
     due = max(m.rotation_time + wait_s(m, step), max([m.merge_time, *last_used]) + TTL_MAX_S)
     early = how == "at-once" and m.now() < due + HOUR
