@@ -5,6 +5,7 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck disable=SC2119 # it needs the default peers
 peers_need
 world_new
 export HSM_FAULTS=$T/faults

@@ -190,12 +190,13 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 	if (rc == E_OK && (rc = warn_used_key(s, key.key, e)) == E_OK)
 		warn_other_key(a, s, v, &key);
 	if (rc == E_OK && key.uri == NULL) {
-		fputs(given(a, "--passphrase-file")
-			  ? "The new root's key gets the passphrase in "
-			    "--passphrase-file. To give it another, run quorate "
-			    "root change-passphrase after step 2.\n"
-			  : "The new root gets its own key and its own "
-			    "passphrase.\n",
+		fputs(
+		    given(a, "--passphrase-file")
+			? "The new root's key gets the passphrase in "
+			  "--passphrase-file. To give it another, run quorate "
+			  "root change-passphrase after step 2.\n"
+			: "The new root gets its own key and its own "
+			  "passphrase.\n",
 		    a->err);
 		rc = passphrase_get(a, true, &phrase, e);
 	}

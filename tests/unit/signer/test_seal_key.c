@@ -79,15 +79,15 @@ void after_each(void)
 /* The text ends at a guard page, so nothing behind it can be read. */
 static enum code parse(const char *text)
 {
-	size_t len = strlen(text);
-	uint8_t *guarded = sodium_malloc(len);
+	const struct span given = span_str(text);
+	uint8_t *guarded = sodium_malloc(given.len);
 	enum code rc;
 
 	assert_non_null(guarded);
-	memcpy(guarded, text, len);
+	memcpy(guarded, given.p, given.len);
 	for (size_t i = 0; i < sizeof(key); i++)
 		key[i] = (uint8_t)i;
-	rc = seal_key_parse(key, span_of(guarded, len), &err);
+	rc = seal_key_parse(key, span_of(guarded, given.len), &err);
 	sodium_free(guarded);
 	return rc;
 }
