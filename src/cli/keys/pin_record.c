@@ -103,8 +103,8 @@ void pin_record_add(const struct pin_route *r, const char *why)
 	    (r->version[0] == '\0' || put(r, why, &e) == E_OK))
 		return;
 	(void)err_wrap(&e, e.code,
-	    "warning: the next run will present the refused PIN again, so "
-	    "correct it first; the refusal cannot be recorded");
+	    "warning: check the PIN before the next run, which may use up the "
+	    "device's last try; the refusal cannot be recorded");
 	output_error(stderr, e.text);
 }
 
