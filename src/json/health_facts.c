@@ -131,7 +131,7 @@ static void read_alarms(struct health_facts *f, const json_t *status)
 	}
 }
 
-static bool has_corporate_anchor(const json_t *status)
+bool health_has_corporate_anchor(const json_t *status)
 {
 	const json_t *row;
 	size_t i;
@@ -148,7 +148,8 @@ static bool has_corporate_anchor(const json_t *status)
 static bool stops_mesh(const json_t *status, const json_t *end)
 {
 	return has(end, "what", "root") ||
-	       (has_corporate_anchor(status) && !says(end, "other_chain") &&
+	       (health_has_corporate_anchor(status) &&
+		   !says(end, "other_chain") &&
 		   (has(end, "what", "corporate CRL") ||
 		       has(end, "what", "corporate CA certificate") ||
 		       has(end, "what", "subordinate certificate")));

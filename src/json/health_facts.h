@@ -67,4 +67,6 @@ struct health_facts {
 bool health_facts_read(struct health_facts *out, const json_t *status);
 void health_facts_free(struct health_facts *f);
 
+bool health_has_corporate_anchor(const json_t *status);
+
 #endif

@@ -32,13 +32,34 @@ size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX])
 	return n;
 }
 
-bool pki_needs_both_anchors(const struct ca_view *v)
+/* When the root of that chain last had the other kind of anchor; or 0. */
+static uint64_t anchor_changed_ms(
+    const struct ca_view *v, const struct ca_upstream *u)
 {
+	uint64_t ms = 0;
+
+	for (const struct ca_superseded *s = v->superseded;
+	     s < v->superseded + v->superseded_n; s++)
+		if (ca_view_upstream_like(v, &s->chain) == u &&
+		    s->chain.anchor != u->anchor && s->changed_ms > ms)
+			ms = s->changed_ms;
+	return ms;
+}
+
+uint64_t pki_lacks_new_root_before_ms(
+    const struct ca_view *v, uint64_t announced_ms)
+{
+	const struct ca_bundle *b = own_bundle(v);
 	struct span anchors[PKI_ANCHORS_MAX];
 
-	return pki_anchors(v, anchors) > 1 &&
-	       (ca_upstream_anchors(&v->upstream) ||
-		   ca_upstream_anchors(&own_bundle(v)->upstream));
+	if (b == NULL)
+		return 0;
+	if (pki_anchors(v, anchors) > 1 &&
+	    (ca_upstream_anchors(&v->upstream) ||
+		ca_upstream_anchors(&b->upstream)))
+		return announced_ms;
+	return anchor_changed_ms(
+	    v, b->of == CA_BUNDLE_NEXT ? &v->upstream : &b->upstream);
 }
 
 enum code pki_pem_roots(struct buf *out, const struct ca_view *v, struct err *e)

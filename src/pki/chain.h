@@ -18,10 +18,11 @@ struct pki_chain {
 /* The trust bundle: the root's anchor, then that of the next or previous root,
  * or the imported CAs.  None comes twice.  Returns how many there are. */
 size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX]);
-/* During a root rotation: must a workload have loaded the new anchor to verify
- * the new root's certificates?  Between two own anchors it need not, because
- * of the cross-certificate. */
-bool pki_needs_both_anchors(const struct ca_view *v);
+/* During a root rotation: workloads that loaded their anchors before the time
+ * that this returns cannot verify the new root's certificates.  0: all can, as
+ * between two own anchors, because of the cross-certificate. */
+uint64_t pki_lacks_new_root_before_ms(
+    const struct ca_view *v, uint64_t announced_ms);
 
 /* The self-signed roots, which operators and join tokens pin: the root, then
  * the next or previous one. */

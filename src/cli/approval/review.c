@@ -146,7 +146,7 @@ void review_warn(FILE *f, struct session *s, struct request *r)
 		    f, "Warning: quorate submit would refuse this now: ", &why);
 }
 
-static bool outdates_backups(const struct request *r)
+static bool is_late_rotation_step(const struct request *r)
 {
 	const struct ca_envelope *env = request_envelope(r);
 
@@ -250,8 +250,8 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 		suspension_tell(f, s, env->commands);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);
 		revoke_answer_tell_outlasting(f, s, env->commands);
-		if (outdates_backups(r))
-			rotation_warn_backups(f, r->v);
+		if (is_late_rotation_step(r))
+			rotation_tell_effects(f, r->v);
 		print_skipped(f, s, r);
 		review_warn(f, s, r);
 	}

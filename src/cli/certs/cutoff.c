@@ -156,9 +156,10 @@ static bool is_from_offline(const json_t *cert)
 	return offline != NULL && !json_is_null(offline);
 }
 
-static bool is_before_step(const struct reading *q, const json_t *cert)
+bool cutoff_is_before_step(const void *step_ms, const json_t *cert)
 {
-	return is_older(cert, q->before_ms) || is_from_offline(cert);
+	return is_older(cert, *(const uint64_t *)step_ms) ||
+	       is_from_offline(cert);
 }
 
 static bool loses_renewal(const struct reading *q, const json_t *cert)
@@ -175,11 +176,13 @@ static bool is_affected(const struct reading *q, const json_t *cert)
 	if (q->named != NULL)
 		return is_named(q->named, cert);
 	if (q->dropping != NULL)
-		return is_under_last_root(q, cert) || is_before_step(q, cert);
+		return is_under_last_root(q, cert) ||
+		       cutoff_is_before_step(&q->before_ms, cert);
 	if (q->had != NULL)
 		return cutoff_is_of_mesh(cert) && loses_renewal(q, cert);
 	return q->before_ms == 0 ||
-	       (cutoff_is_of_mesh(cert) && is_before_step(q, cert));
+	       (cutoff_is_of_mesh(cert) &&
+		   cutoff_is_before_step(&q->before_ms, cert));
 }
 
 static enum code add_holder(struct cutoff *c, const json_t *cert, struct err *e)
@@ -250,9 +253,10 @@ static enum code read_pods(struct reading *q, struct session *s, struct err *e)
 	struct cutoff *c = q->found;
 	json_t *pod;
 	size_t i;
-	enum code rc = stranded_if(s, would_strand, q, &c->pods, e);
+	enum code rc =
+	    stranded_if(s, would_strand, q, &c->pods, &c->partial, e);
 
-	if (rc != E_OK && rc != E_EXHAUSTED) /* the next reading notes that */
+	if (rc != E_OK)
 		return rc;
 	json_array_foreach(c->pods, i, pod)
 	{
@@ -392,10 +396,12 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 		return E_OK;
 	out->delegated = has_delegate(v, UINT64_MAX);
 	out->applies |= out->delegated;
-	if (!pki_needs_both_anchors(v))
+	q.before_ms = pki_lacks_new_root_before_ms(v, next->changed_ms);
+	if (q.before_ms == 0 ||
+	    (q.before_ms < next->changed_ms &&
+		ca_renewed_ms(v, q.before_ms) < clock_unix_ms()))
 		return E_OK;
 	out->effect = CUTOFF_LACKS_ROOT;
-	q.before_ms = next->changed_ms;
 	return read_pods(&q, s, e);
 }
 

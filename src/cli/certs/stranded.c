@@ -295,21 +295,30 @@ static bool any_runs(const json_t *pods)
 	return false;
 }
 
-static enum code find(
-    struct session *s, struct reading q, json_t **out, struct err *e)
+static enum code list(
+    struct session *s, struct reading *q, json_t **out, struct err *e)
 {
 	enum code rc = session_keep(s, *out = json_array(), e);
 	const char *key;
 	json_t *pods;
 
+	q->workloads = json_object();
 	if (rc == E_OK)
-		rc = q.workloads != NULL ? read_log(&q, s, e) : err_nomem(e);
-	json_object_foreach(q.workloads, key, pods)
+		rc = q->workloads != NULL ? read_log(q, s, e) : err_nomem(e);
+	json_object_foreach(q->workloads, key, pods)
 	{
 		if (rc == E_OK)
 			rc = list_pods(pods, *out, e);
 	}
-	json_decref(q.workloads);
+	json_decref(q->workloads);
+	return rc;
+}
+
+static enum code find(
+    struct session *s, struct reading q, json_t **out, struct err *e)
+{
+	enum code rc = list(s, &q, out, e);
+
 	if (rc == E_OK && q.partial && !any_runs(*out))
 		return err_set(e, E_EXHAUSTED,
 		    "only the newest %d certificates were read",
@@ -320,18 +329,17 @@ static enum code find(
 enum code stranded_find(
     struct session *s, const json_t *status, json_t **out, struct err *e)
 {
-	return find(s,
-	    (struct reading){.status = status, .workloads = json_object()}, out,
-	    e);
+	return find(s, (struct reading){.status = status}, out, e);
 }
 
 enum code stranded_if(struct session *s, stranded_test *test, const void *arg,
-    json_t **out, struct err *e)
+    json_t **out, bool *partial, struct err *e)
 {
-	return find(s,
-	    (struct reading){
-		.test = test, .arg = arg, .workloads = json_object()},
-	    out, e);
+	struct reading q = {.test = test, .arg = arg};
+	enum code rc = list(s, &q, out, e);
+
+	*partial = q.partial;
+	return rc;
 }
 
 json_t *stranded_unrevocable(struct session *s, const json_t *status)
@@ -344,11 +352,9 @@ json_t *stranded_unrevocable(struct session *s, const json_t *status)
 	{
 		any |= output_string(row, "last_expiry")[0] != '\0';
 	}
-	if (any && find(s,
-		       (struct reading){.status = status,
-			   .workloads = json_object(),
-			   .of_removed = true},
-		       &all, &(struct err){0}) != E_OK) {
+	if (any &&
+	    find(s, (struct reading){.status = status, .of_removed = true},
+		&all, &(struct err){0}) != E_OK) {
 		json_decref(pods);
 		return json_null();
 	}

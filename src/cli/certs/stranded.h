@@ -16,10 +16,10 @@ enum code stranded_find(struct session *s, const json_t *status, json_t **out,
     struct err *e) MUST_CHECK;
 
 /* The same for a change that is only planned, after which peers would refuse
- * the certificates that pass the test. */
+ * the certificates that pass the test.  *partial: it could not read all. */
 typedef bool stranded_test(const void *arg, const json_t *cert);
 enum code stranded_if(struct session *s, stranded_test *test, const void *arg,
-    json_t **out, struct err *e) MUST_CHECK;
+    json_t **out, bool *partial, struct err *e) MUST_CHECK;
 
 /* [{cluster, workload, pod, until, ztunnel}...] of the pods that probably run
  * with a certificate of a removed node, which works but which no CRL can list.

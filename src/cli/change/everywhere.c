@@ -100,14 +100,29 @@ static bool add_lacking(
 	return !json_is_object(why) || json_object_update(found, why) == 0;
 }
 
+static bool has_merged(struct client *c, size_t server, struct backlog *left)
+{
+	json_t *status;
+	uint64_t n;
+
+	if (client_get_json_at(c, server, "/v1/status", &status, NULL) != E_OK)
+		return false;
+	n = output_number(json_object_get(status, "offline"), "journaled");
+	left->records += n;
+	json_decref(status);
+	return n == 0;
+}
+
 static bool node_is_out(struct client *c, size_t server, uint64_t index,
     enum everywhere_what what, json_t *found, struct backlog *left)
 {
 	json_t *view;
-	bool out =
-	    client_get_json_at(c, server, "/v1/view", &view, NULL) == E_OK &&
-	    everywhere_is_out(view, index, what);
+	bool out;
 
+	if (what == EVERYWHERE_JOURNALS)
+		return has_merged(c, server, left);
+	out = client_get_json_at(c, server, "/v1/view", &view, NULL) == E_OK &&
+	      everywhere_is_out(view, index, what);
 	if (!out)
 		left->objects += output_number(view, "objects_behind");
 	if (out && json_object_get(view, "lacking") != NULL)

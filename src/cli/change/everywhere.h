@@ -17,7 +17,9 @@ enum everywhere_what {
 	 * which revoke_check_issuers reports. */
 	EVERYWHERE_CRLS,
 	EVERYWHERE_ALL_CRLS, /* and every one that an earlier entry did */
-	EVERYWHERE_ROOTS     /* the roots as the entry left them */
+	EVERYWHERE_ROOTS,    /* the roots as the entry left them */
+	/* Only for a wait: every certificate that the node issued offline. */
+	EVERYWHERE_JOURNALS
 };
 bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what);
 

@@ -5,10 +5,12 @@
 #include "base/clock.h"
 #include "cli/certs/stranded.h"
 #include "cli/cmd/status_restore.h"
+#include "cli/roots/rotation.h"
 #include "cli/session/others.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "json/health_facts.h"
 #include "json/json.h"
 
 #define PODS_SHOWN 10
@@ -258,12 +260,13 @@ static void print_replaced(FILE *f, const json_t *rows)
 static void print_root_removed(FILE *f, const json_t *o)
 {
 	if (output_string(o, "untrusted_before")[0] != '\0')
-		(void)fputs(
+		(void)fprintf(f,
 		    "\nThe previous root was removed early, and proxies that "
-		    "have not renewed since then still trust it. See "
+		    "have not renewed since then still trust it. %sSee "
 		    "docs/how-to/rotate-root.md#if-the-root-key-is-"
 		    "compromised.\n",
-		    f);
+		    health_has_corporate_anchor(o) ? ROTATION_SAME_ANCHOR " "
+						   : "");
 }
 
 static void print_pods(FILE *f, const json_t *rows, bool all)

@@ -358,14 +358,7 @@ static enum code end_last_root(struct rotation *r, struct err *e)
 		return rc;
 	if (r->gate.force)
 		cutoff_tell(r->a->err, r->s, &end, 1);
-	rotation_warn_backups(r->a->err, v);
-	if (rotation_other_root(v) != NULL &&
-	    rotation_other_root(v)->upstream.certs_n > 0)
-		fputs("After this step, have the corporate CA revoke the "
-		      "previous root's certificate. Until then, that key can "
-		      "sign certificates that verify under the corporate "
-		      "root.\n",
-		    r->a->err);
+	rotation_tell_effects(r->a->err, v);
 	rc = retire(r, REPLACE, &n, e);
 	return rc == E_OK ? withdraw(r, e) : rc;
 }
@@ -433,6 +426,8 @@ static void tell_remains(const struct rotation *r, const struct ca_view *v)
 		    "done: see docs/how-to/rotate-root.md#if-the-root-key-is-"
 		    "compromised\n",
 		    time_said(when, renewed_ms / 1000));
+	if (ca_upstream_anchors(&v->upstream))
+		fputs(ROTATION_SAME_ANCHOR "\n", r->a->out);
 	if (r->gate.force)
 		fputs("quorate status lists the pods that are cut off.\n",
 		    r->a->out);
@@ -615,9 +610,34 @@ static enum code go_on(struct rotation *r, struct err *e)
 	if (r->gate.force)
 		cutoff_tell(r->a->err, r->s,
 		    &(struct ca_admin){.kind = CA_ADMIN_SET_ROOT}, 1);
-	rotation_warn_backups(r->a->err, v);
+	rotation_tell_effects(r->a->err, v);
 	rc = take_over(r, e);
 	return rc == E_OK ? complete(r, e) : rc;
+}
+
+static enum code preview(struct rotation *r, struct err *e)
+{
+	enum code rc = read_begun(r, e);
+	int begun = r->begun[0] != '\0' ? r->begun[0] - '0' : 0;
+
+	return rc == E_OK ? rotation_preview(r->s, begun, e) : rc;
+}
+
+/* The options after --dry-run in the table describe the new root. */
+static enum code check_dry_run(const struct cli_args *a, struct err *e)
+{
+	bool after = false;
+
+	CLI_EACH_OPTION(o, a->command->options)
+	{
+		if (after && cli_flag(a, o->name))
+			return cli_usage(e,
+			    "--dry-run does not check a new root, so it cannot "
+			    "be combined with %s",
+			    o->name);
+		after |= strcmp(o->name, "--dry-run") == 0;
+	}
+	return E_OK;
 }
 
 enum code root_rotate_run(struct cli_args *a, struct err *e)
@@ -625,6 +645,8 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 	struct rotation r = {.a = a};
 	enum code rc = corporate_usage(a, false, e);
 
+	if (rc == E_OK && cli_flag(a, "--dry-run"))
+		rc = check_dry_run(a, e);
 	if (rc == E_OK && cli_flag(a, "--self-signed") &&
 	    (cli_value(a, "--csr") != NULL || cli_value(a, "--chain") != NULL))
 		return cli_usage(e,
@@ -634,8 +656,7 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 	if (rc == E_OK) {
 		r.s->change->repeats = true;
 		r.gate = (struct rotation_gate){r.s, cli_flag(a, "--force"), ROTATION_WAIT_S};
-		rc = cli_flag(a, "--dry-run") ? rotation_preview(r.s, e)
-					      : go_on(&r, e);
+		rc = cli_flag(a, "--dry-run") ? preview(&r, e) : go_on(&r, e);
 	}
 	root_next_free(&r.next);
 	return rc;

@@ -250,7 +250,7 @@ bool rotation_is_ended_by(const struct ca_view *v, const struct ca_admin *c)
 	       rotation_other_root(v)->of == CA_BUNDLE_LAST;
 }
 
-void rotation_warn_backups(FILE *f, const struct ca_view *v)
+void rotation_tell_effects(FILE *f, const struct ca_view *v)
 {
 	const struct ca_bundle *other = rotation_other_root(v);
 	char when[32];
@@ -268,4 +268,10 @@ void rotation_warn_backups(FILE *f, const struct ca_view *v)
 		    "Backups from before step 2 (%s) need the previous root's "
 		    "key, whose file step 3 deletes.\n",
 		    time_said(when, other->changed_ms / 1000));
+	if (other->of == CA_BUNDLE_LAST && other->upstream.certs_n > 0)
+		(void)fputs(
+		    "After this step, have the corporate CA revoke the "
+		    "previous root's certificate. Until then, that key can "
+		    "sign certificates that verify under the corporate root.\n",
+		    f);
 }

@@ -6,6 +6,12 @@
 #include "cli/change/change.h"
 
 #define ROTATION_WAIT_S 30
+/* For a corporate anchor after step 3, when the log no longer has that root. */
+#define ROTATION_SAME_ANCHOR                                                   \
+	"If the previous root was under the same corporate root, its key "     \
+	"stays "                                                               \
+	"trusted until the corporate CA revokes it, and no restart changes "   \
+	"that."
 
 /* The next or previous root, or imported CAs; NULL: there are none. */
 const struct ca_bundle *rotation_other_root(const struct ca_view *v);
@@ -56,7 +62,8 @@ enum code rotation_check_end(
 
 /* Does that command end the trust in the previous root? */
 bool rotation_is_ended_by(const struct ca_view *v, const struct ca_admin *c);
-/* Says which backups the next step, 2 or 3, makes unusable. */
-void rotation_warn_backups(FILE *f, const struct ca_view *v);
+/* Says which backups the next step, 2 or 3, makes unusable, and what it leaves
+ * to the corporate CA. */
+void rotation_tell_effects(FILE *f, const struct ca_view *v);
 
 #endif

@@ -2,95 +2,153 @@
 
 #include "base/clock.h"
 #include "base/values.h"
+#include "ca/apply/shared.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/stranded.h"
+#include "cli/change/everywhere.h"
 #include "cli/roots/rotation.h"
 #include "cli/term/output.h"
 #include "json/json.h"
-#include "pki/chain.h"
 
 struct preview {
 	int step;
 	bool unfinished; /* the step has begun */
 	uint64_t due_ms;
 	uint64_t force_ms; /* before then, --force can cut off more than pods */
+	struct err refusal; /* of a step that is due, without --force */
 	struct ca_admin command;
 	struct cutoff cost;
-	bool lingers; /* proxies may still trust a root that was removed */
+	uint64_t removed_ms; /* of a root that proxies may still trust; or 0 */
+	bool corporate_anchor;
 };
 
-static const struct column pod_columns[] = {
-    {"CLUSTER", "cluster", AS_IS},
-    {"WORKLOAD", "workload", AS_IS},
-    {"POD", "pod", AS_IS},
-    {NULL, NULL, 0},
-};
+/* ---- What the nodes know ---- */
 
-/* When proxies have the next root's CRL, and partners have polled that root. */
-static uint64_t announced_ms(struct session *s, const struct ca_view *v)
+/* Until the log has every certificate, and new ones come with these roots. */
+static enum code await_nodes(
+    struct session *s, const struct ca_view **v, struct err *e)
 {
-	uint64_t ms = rotation_other_root(v)->changed_ms;
+	enum code rc = rotation_await_roots(s, ROTATION_WAIT_S, e);
 
-	if (ms < v->merged_ms)
-		ms = v->merged_ms;
-	return rotation_polled_ms(s, v, ms + v->policy.issuer_settle_ms);
+	if (rc == E_OK)
+		rc = everywhere_wait(s, 0, EVERYWHERE_JOURNALS, ROTATION_WAIT_S,
+		    "a dry run needs the record of every certificate that was "
+		    "issued offline",
+		    e);
+	return rc == E_OK ? session_seen(s, v, e) : rc;
 }
 
-static bool is_before(const void *ms, const json_t *cert)
+/* A merge starts the wait again, and only a node's own view shows merges. */
+static enum code find_due(struct preview *p, struct session *s,
+    const struct ca_view *v, struct err *e)
 {
-	uint64_t time_ms;
+	const json_t *wait;
+	json_t *status;
+	uint64_t ms;
+	enum code rc = session_get(s, "/v1/status", &status, e);
 
-	return time_read(json_text(cert, "time"), &time_ms) &&
-	       time_ms < *(const uint64_t *)ms;
+	if (rc != E_OK)
+		return rc;
+	p->due_ms = rotation_next_step_ms(s, v);
+	wait = output_find(json_object_get(status, "ends"), "what",
+	    "wait in the root's rotation");
+	if (time_read(json_text(wait, "ends"), &ms) && ms > p->due_ms)
+		p->due_ms = ms;
+	return E_OK;
 }
 
-/* A proxy drops a root only when it gets a certificate. */
+static void find_refusal(struct preview *p, struct session *s)
+{
+	const struct rotation_gate gate = {s, false, ROTATION_WAIT_S};
+	struct ca_result node = {0};
+	const struct ca_view *v;
+	enum code rc = p->step == 2
+			   ? rotation_check_takeover(&gate, &p->refusal)
+			   : rotation_check_end(&gate, &p->refusal);
+
+	if (rc == E_OK && p->step == 3 &&
+	    session_seen(s, &v, &p->refusal) == E_OK &&
+	    rotation_other_root(v) != NULL &&
+	    !shared_check_last_root(
+		v, rotation_other_root(v)->changed_ms, clock_unix_ms(), &node))
+		(void)err_set(&p->refusal, E_CONFLICT, "%s", node.why);
+}
+
+/* A proxy drops a root only when it gets a certificate, and a node that was
+ * offline can have given out that root until its window closed. */
 static enum code look_back(struct preview *p, struct session *s,
     const struct ca_view *v, struct err *e)
 {
 	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
-	uint64_t removed_ms;
 	enum code rc;
 
-	p->lingers = own != NULL && clock_unix_ms() < ca_roots_settled_ms(v);
-	if (!p->lingers)
+	if (own == NULL ||
+	    clock_unix_ms() >=
+		ca_roots_settled_ms(v) + v->policy.offline_window_s * 1000)
 		return E_OK;
-	removed_ms =
-	    own->changed_ms > v->merged_ms ? own->changed_ms : v->merged_ms;
-	if ((rc = rotation_await_roots(s, ROTATION_WAIT_S, e)) != E_OK)
+	p->removed_ms = own->changed_ms;
+	p->corporate_anchor = ca_upstream_anchors(&v->upstream);
+	if ((rc = await_nodes(s, &v, e)) != E_OK)
 		return rc;
-	return stranded_if(s, is_before, &removed_ms, &p->cost.pods, e);
+	return stranded_if(s, cutoff_is_before_step, &p->removed_ms,
+	    &p->cost.pods, &p->cost.partial, e);
 }
 
-static enum code look(struct preview *p, struct session *s, struct err *e)
+static enum code look_ahead(struct preview *p, struct session *s,
+    const struct ca_view *v, int begun, struct err *e)
 {
+	const struct ca_bundle *other = rotation_other_root(v);
 	const struct ca_issuer *left[SESSION_COMMANDS];
+	enum code rc = find_due(p, s, v, e);
+
+	if (rc != E_OK)
+		return rc;
+	p->step = other->of == CA_BUNDLE_NEXT ? 2 : 3;
+	p->unfinished =
+	    (begun == p->step - 1 && clock_unix_ms() < p->due_ms) ||
+	    (p->step == 3 && rotation_find_left(v, CERTIFY, left) > 0);
+	if (p->unfinished) {
+		p->step--;
+		p->due_ms = 0;
+		return E_OK;
+	}
+	if (p->step == 2) {
+		p->command.kind = CA_ADMIN_SET_ROOT;
+		/* Proxies need the next root's CRL, and partners that root. */
+		p->force_ms = rotation_polled_ms(
+		    s, v, other->changed_ms + v->policy.issuer_settle_ms);
+	} else {
+		p->command = rotation_end_command(s);
+	}
+	if (clock_unix_ms() >= p->due_ms)
+		find_refusal(p, s);
+	return cutoff_count(&p->cost, s, &p->command, 1, e);
+}
+
+static enum code look(
+    struct preview *p, struct session *s, int begun, struct err *e)
+{
 	const struct ca_view *v;
 	enum code rc = session_trust(s, &v, e);
 
-	p->step = 1;
 	if (rc != E_OK)
 		return rc;
-	if (rotation_other_root(v) == NULL)
-		return look_back(p, s, v, e);
-	if ((rc = rotation_check_no_imports(v, e)) != E_OK ||
-	    (rc = rotation_await_roots(s, ROTATION_WAIT_S, e)) != E_OK ||
-	    (rc = session_seen(s, &v, e)) != E_OK ||
-	    rotation_other_root(v) == NULL)
+	if (rotation_other_root(v) != NULL &&
+	    ((rc = rotation_check_no_imports(v, e)) != E_OK ||
+		(rc = await_nodes(s, &v, e)) != E_OK))
 		return rc;
-	p->step = 2;
-	if (rotation_other_root(v)->of == CA_BUNDLE_NEXT) {
-		p->command.kind = CA_ADMIN_SET_ROOT;
-		p->force_ms = announced_ms(s, v);
-	} else if (rotation_find_left(v, CERTIFY, left) > 0) {
-		p->unfinished = true;
-		return E_OK;
-	} else {
-		p->step = 3;
-		p->command = rotation_end_command(s);
-	}
-	p->due_ms = rotation_next_step_ms(s, v);
-	return cutoff_count(&p->cost, s, &p->command, 1, e);
+	if (rotation_other_root(v) != NULL)
+		return look_ahead(p, s, v, begun, e);
+	p->unfinished = begun == 3;
+	p->step = p->unfinished ? 3 : 1;
+	return p->unfinished ? E_OK : look_back(p, s, v, e);
+}
+
+/* ---- In words ---- */
+
+static bool costs(const struct cutoff *c)
+{
+	return c->certs + c->replaced > 0 || c->partial || c->delegated;
 }
 
 static void print_cost(FILE *f, struct session *s, const struct preview *p)
@@ -117,8 +175,30 @@ static void print_cost(FILE *f, struct session *s, const struct preview *p)
 		(void)fputs("\nThese pods have no newer certificate. Restart "
 			    "those that still run.\n",
 		    f);
-		output_table(f, p->cost.pods, pod_columns);
+		stranded_print(f, p->cost.pods);
 	}
+}
+
+static void print_lingering(FILE *f, const struct preview *p)
+{
+	char when[32];
+
+	(void)fprintf(f,
+	    "No rotation is in progress. A root was removed at %s, and a pod "
+	    "trusts it until it gets a certificate from a node that knows "
+	    "that.\n",
+	    time_said(when, p->removed_ms / 1000));
+	if (p->corporate_anchor)
+		(void)fputs(ROTATION_SAME_ANCHOR "\n", f);
+	if (p->cost.partial) {
+		(void)fputs(
+		    "There are too many certificates to list those pods. "
+		    "Restart every pod that is older than the removal.\n",
+		    f);
+		return;
+	}
+	(void)fputs("Restart those of these pods that still run.\n", f);
+	stranded_print(f, p->cost.pods);
 }
 
 static void print(FILE *f, struct session *s, const struct preview *p)
@@ -130,25 +210,29 @@ static void print(FILE *f, struct session *s, const struct preview *p)
 	char when[32] = "now";
 
 	if (p->unfinished) {
-		(void)fputs("Step 2 of 3 is not complete. To finish it, run: "
-			    "quorate root rotate\n",
-		    f);
+		(void)fprintf(f,
+		    "Step %d of 3 is not complete. To finish it, run: quorate "
+		    "root rotate\n",
+		    p->step);
 		return;
 	}
-	if (p->lingers && json_array_size(p->cost.pods) > 0) {
-		(void)fputs(
-		    "No rotation is in progress. These pods have got no "
-		    "certificate since a root was removed, so they "
-		    "trust that root if they still run.\n",
-		    f);
-		output_table(f, p->cost.pods, pod_columns);
+	if (p->removed_ms != 0 &&
+	    (json_array_size(p->cost.pods) > 0 || p->cost.partial)) {
+		print_lingering(f, p);
 		return;
 	}
 	if (now_ms < p->due_ms)
 		time_text_from(when, p->due_ms / 1000 + 1, now_ms / 1000);
-	(void)fprintf(f, "The next step, %d of 3, would %s. It is due %s.\n",
-	    p->step, steps[p->step], when);
-	if (now_ms < p->due_ms || p->cost.delegated)
+	(void)fprintf(
+	    f, "The next step, %d of 3, would %s. ", p->step, steps[p->step]);
+	if (p->refusal.code == E_OK) {
+		(void)fprintf(f, "It is due %s.\n", when);
+	} else {
+		(void)fputs("It would be refused: ", f);
+		output_text(f, p->refusal.text);
+		(void)fputs(".\n", f);
+	}
+	if (now_ms < p->due_ms || costs(&p->cost))
 		print_cost(f, s, p);
 }
 
@@ -161,10 +245,11 @@ static json_t *pods_json(const json_t *pods)
 	json_array_foreach(pods, i, row)
 	{
 		(void)json_array_append_new(
-		    list, json_pack("{s:O, s:O, s:O}", "cluster",
+		    list, json_pack("{s:O, s:O, s:O, s:O}", "cluster",
 			      json_object_get(row, "cluster"), "workload",
 			      json_object_get(row, "workload"), "pod",
-			      json_object_get(row, "pod")));
+			      json_object_get(row, "pod"), "ztunnel",
+			      json_object_get(row, "ztunnel")));
 	}
 	if (json_array_size(list) == json_array_size(pods))
 		return list;
@@ -172,16 +257,21 @@ static json_t *pods_json(const json_t *pods)
 	return NULL;
 }
 
-enum code rotation_preview(struct session *s, struct err *e)
+enum code rotation_preview(struct session *s, int begun, struct err *e)
 {
 	struct preview p = {0};
-	enum code rc = look(&p, s, e);
+	enum code rc = look(&p, s, begun, e);
 
 	if (rc == E_OK && s->args->form == FORM_JSON)
-		rc = output_pack(s->args, e, "{s:b, s:i, s:i, s:I, s:o, s:b}",
-		    "dry_run", true, "step", p.step, "steps", 3, "next_ms",
-		    (json_int_t)p.due_ms, "pods", pods_json(p.cost.pods),
-		    "partial", p.cost.partial);
+		rc = output_pack(s->args, e,
+		    "{s:b, s:i, s:i, s:b, s:I, s:I, s:s?, s:o, s:b, s:b}",
+		    "dry_run", true, "step", p.step, "steps", 3, "unfinished",
+		    p.unfinished, "next_ms", (json_int_t)p.due_ms, "force_ms",
+		    (json_int_t)p.force_ms, "refusal",
+		    p.refusal.code != E_OK ? p.refusal.text : NULL, "pods",
+		    pods_json(p.cost.pods), "partial",
+		    p.cost.partial || p.unfinished, "delegated",
+		    p.cost.delegated);
 	else if (rc == E_OK)
 		print(s->args->out, s, &p);
 	cutoff_free(&p.cost);

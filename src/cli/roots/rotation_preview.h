@@ -5,8 +5,10 @@
 
 #include "cli/session/session.h"
 
-/* Errors: as everywhere_wait(), because nothing is known of a cluster whose
- * node does not publish the current roots. */
-enum code rotation_preview(struct session *s, struct err *e) MUST_CHECK;
+/* begun: the step that this operator has begun and not seen end, or 0.
+ * Errors: as everywhere_wait(), because nothing is known of a cluster whose
+ * node does not publish the current roots, or has not merged its journal. */
+enum code rotation_preview(
+    struct session *s, int begun, struct err *e) MUST_CHECK;
 
 #endif

@@ -183,13 +183,14 @@ static void report_roots(const struct recent_changes *c,
     const struct ca_view *v, struct front_status *out)
 {
 	const struct ca_bundle *other = ca_view_bundle(v, v->trust_domain);
+	uint64_t lacks_ms = pki_lacks_new_root_before_ms(v, c->announced_ms);
 
 	if (other == NULL || !is_recent(c, c->root_ms))
 		return;
 	if (other->certs_n == 0 || other->of != CA_BUNDLE_LAST)
 		out->untrusted_before_ms = c->root_ms;
-	else if (is_recent(c, c->announced_ms) && pki_needs_both_anchors(v))
-		out->lacks_root_before_ms = c->announced_ms;
+	else if (is_recent(c, lacks_ms))
+		out->lacks_root_before_ms = lacks_ms;
 }
 
 static void report_clusters(

@@ -24,6 +24,8 @@ expect 1 "a rotation refuses the other's directory" 'another trust domain' q "${
 expect 1 "also for a CSR" 'another trust domain' q "${rotate[@]}" --root-key-dir other --subject CN=G2 --csr g2.csr
 must "step 1 is signed" asks_and_signs step.pem "${rotate[@]}"
 must "and submitted" q submit step.pem
+expect 0 "a dry run does not skip its repeat" 'Step 1 of 3 is not complete' q root rotate --dry-run
+check "and gives a script no all-clear" holds '.unfinished and .partial' < <(q root rotate --dry-run -o json)
 expect 0 "its repeat needs no key" 'Step 1 of 3' q "${rotate[@]}" --root-key-dir other
 check "the other's directory is as it was" diff -r before other
 must "step 2" approved "${rotate[@]}"

@@ -101,6 +101,7 @@ must "one pod renews" wait_for 20 pod east shop cart cart-2 --aud other
 check "the others are still listed" json_of '[.cut_off.pods[] | select(.cluster == "east").pod] == ["cart-1"]' status
 expect 0 "their certificates are valid" '^Certificate [0-9a-f]+ of shop/cart is valid until' on_terminal cert show "$(serial cart-1)"
 expect 0 "a forced step 3 leaves work for the corporate CA" 'have the corporate CA revoke' q root rotate --force "${phrase[@]}"
+expect 0 "status says that a restart may not end the trust in its key" 'until the corporate CA revokes it' q status
 check "now they are refused" wait_for 20 verdict_is degraded 'no longer trusted'
 expect 0 "and cert show says so" 'is no longer trusted, because its root was removed' on_terminal cert show "$(serial cart-1)"
 
@@ -110,6 +111,8 @@ must "no quota stops a flood" q policy set --quota-identity 0 --quota-cluster 0
 # It reads whole pages of up to 1,000, so it may go that far beyond its limit.
 must "a flood" quorate-load --server "${ADDR[east]}:8443" --root admin/root.pem --count 21100 \
 	--token "$(token east shop flood --aud other)"
+check "a dry run does not take its list of pods for complete" json_of .partial root rotate --dry-run
+expect 0 "and says what to do instead" 'Restart every pod that is older' q root rotate --dry-run
 expect 0 "status says what it has not read" 'ALARM .*not known which pods .* only the newest 20000' q status
 must "another namespace is dropped" q cluster set east --namespaces shop,bank
 expect 0 "and that it may have missed a workload" 'ALARM .*not known which workloads .* only the newest 20000' q status

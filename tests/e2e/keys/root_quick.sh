@@ -35,8 +35,10 @@ for who in cart till; do must "a pod of $who starts" wait_for 20 starts $who $wh
 for n in 1 2; do must "a holder without a name gets a certificate" request "$T/vm-$n" "$(token east shop vm --pod '')"; done
 
 expect 0 "a dry run begins nothing" '1 of 3, would distribute a new root' q "${look[@]}"
+expect 2 "nor does it pretend to check a chain" 'cannot be combined with --chain' q "${look[@]}" --chain none.pem
 expect 0 "step 1 says which passphrase the new key has" 'gets the passphrase in --passphrase-file' q "${rotate[@]}"
 expect 0 "it is too early to force step 2" 'Do not add --force yet' q "${look[@]}"
+check "a script learns that too" holds '.force_ms > 0 and (.delegated | not)' < <(q "${look[@]}" -o json)
 clock_set 260
 transcript rotation-early-2 0 "${look[@]}"
 must "step 2 is forced" q "${rotate[@]}" --force
@@ -76,6 +78,7 @@ PATH=$T/kubectl:$PATH must "its istiod gets one" q issuer delegate --kube-contex
 must "another rotation begins" q "${rotate[@]}"
 clock_set $((2 * 86400))
 expect 0 "the dry run doubts what the log lacks" '2 of 3.*due now.*istiod with a CA from the previous root' eval 'q "${look[@]}" | xargs'
+check "also for a script" holds .delegated < <(q "${look[@]}" -o json)
 expect 0 "and has not taken the step that was due" 'Step 2 of 3' q "${rotate[@]}"
 expect 0 "before step 3 it gives no all-clear" 'istiod with a CA from the previous root' \
 	eval 'q "${look[@]}" | tee seen && no_match "No valid certificate" seen'

@@ -169,15 +169,16 @@ TEST(a_rotation_needs_both_anchors_if_they_differ_and_one_is_corporate)
 	struct company_ca *ours = below(root->key, "root", old);
 
 	rotated();
-	assert_false(pki_needs_both_anchors(&v));
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 0);
 	corporate(&v.upstream, ours, CA_ANCHOR_CORPORATE);
-	assert_true(pki_needs_both_anchors(&v));
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 7);
 	corporate(&b.upstream, mid, CA_ANCHOR_CORPORATE);
-	assert_false(pki_needs_both_anchors(&v)); /* they share the anchor */
+	assert_int_equal(
+	    pki_lacks_new_root_before_ms(&v, 7), 0); /* they share the anchor */
 	v.upstream.anchor = CA_ANCHOR_OWN;
-	assert_true(pki_needs_both_anchors(&v));
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 7);
 	v.bundles_n = 0;
-	assert_false(pki_needs_both_anchors(&v));
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 0);
 }
 
 TEST(the_bundle_endpoint_sends_the_corporate_path_first_if_it_was_ever_trusted)
