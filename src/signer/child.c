@@ -500,14 +500,17 @@ static enum code answer_hsm(struct child *c, struct span packet, struct err *e)
 	    c->trust == NULL ? NULL : ca_view_issuer(c->trust, m.issuer), e);
 }
 
-static enum code answer_key_copy(
-    const struct child *c, struct span packet, struct msg_reply *out)
+static enum code answer_key_copy(const struct child *c, struct span packet,
+    struct msg_reply *out, struct err *e)
 {
 	struct msg_key_copy m;
 	struct span part;
 
 	_Static_assert(sizeof(out->u.done.sig) >= RSA_FILE_MAX, "a file fits");
 	take_whole(&m, sizeof(m), packet);
+	if (c->trust == NULL || !c->trust->policy.key_copies)
+		return err_set(e, E_DENIED,
+		    "the signer knows of no policy that allows key copies");
 	part = m.part == 0 ? span_of(c->keys.copy_head, KEY_COPY_HEAD_LEN)
 			   : rsa_store_file(c->keys.stored, m.part - 1);
 	if (!c->keys.has_copy || part.len == 0)
@@ -703,7 +706,7 @@ static enum code answer_call(
 	case MSG_RESPONDER: return answer_responder(c, packet, out, e);
 	case MSG_OCSP: return answer_ocsp(c, packet, out, e);
 	case MSG_CHECK_HSM: return answer_hsm(c, packet, e);
-	case MSG_KEY_COPY: return answer_key_copy(c, packet, out);
+	case MSG_KEY_COPY: return answer_key_copy(c, packet, out, e);
 	case MSG_OPEN_SHARE:
 	case MSG_SEAL_SHARE: return answer_share(c, packet, out, e);
 	default: broken("kind");

@@ -50,7 +50,8 @@ enum code key_copy_open(uint8_t seed[KEY_COPY_SEED_LEN], struct span *files,
 /* False at the end. */
 bool key_copy_next_file(struct span *files, struct span *file);
 
-/* Appends the signer's copy; nothing if its seal key is on the volume. */
+/* Appends the signer's copy; nothing if its seal key is on the volume.
+ * E_DENIED unless the policy that it was fed has key_copies. */
 enum code signer_key_copy(
     struct signer *s, struct buf *out, struct err *e) MUST_CHECK;
 /* As signer_keys_first with a token, for an heir: it generates none, and offers

@@ -33,11 +33,29 @@ void after_each(void)
 	end();
 }
 
-static void take_copy(void)
+static void start(void)
 {
 	const struct signer_config c = config();
 
 	MUST(signer_start(&s, &c, &err));
+}
+
+static void found(bool key_copies)
+{
+	struct ca_genesis g;
+
+	world_genesis(&w, &g);
+	g.level = (struct ca_level){CA_LEVEL_1_3, span_str("1.3.0")};
+	g.policy.key_copies = key_copies;
+	buf_free(&w.genesis);
+	world_sign_genesis(&w, &g, w.root_key, &w.genesis);
+	feed_genesis();
+}
+
+static void take_copy(void)
+{
+	start();
+	found(true);
 	MUST(signer_key_copy(s, &copy, &err));
 }
 
@@ -57,6 +75,18 @@ static enum code inherit(void)
 TEST(a_signer_whose_seal_key_is_on_the_volume_gives_no_copy)
 {
 	take_copy();
+	assert_int_equal(copy.len, 0);
+}
+
+TEST(a_signer_gives_no_copy_unless_operators_have_turned_copies_on)
+{
+	bool changed;
+
+	MUST(seal_key_change(w.dir, path_of("external"), "", &changed, &err));
+	start();
+	assert_int_equal(signer_key_copy(s, &copy, &err), E_DENIED);
+	found(false);
+	assert_int_equal(signer_key_copy(s, &copy, &err), E_DENIED);
 	assert_int_equal(copy.len, 0);
 }
 
