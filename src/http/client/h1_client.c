@@ -94,10 +94,11 @@ static void break_off(struct h1_client *c, const char *why)
 }
 
 /* libevent reports a reset under TLS as an end.  A download must not be cut by
- * one (RFC 9112 §9.8), while the status of an upload is all that counts. */
+ * one (RFC 9112 §9.8).  Of any other response, the head is all that counts. */
 static bool may_end_body(const struct h1_client *c)
 {
 	return c->ssl == NULL || c->r.response->to != RESPONSE_TO_GET ||
+	       c->r.response->status >= 300 ||
 	       (SSL_get_shutdown(c->ssl) & SSL_RECEIVED_SHUTDOWN) != 0;
 }
 
@@ -105,7 +106,7 @@ static void on_end(struct h1_client *c, bool orderly)
 {
 	const char *why;
 
-	if (orderly)
+	if (orderly && (c->ssl == NULL || errno != ECONNRESET))
 		errno = 0;
 	why = dial_why(c->bev, c->ssl);
 	/* libevent can report the end before the last bytes. */

@@ -82,15 +82,25 @@ TEST(a_response_that_cannot_be_used_has_its_reason)
 		REFUSED(get(rows[i][0]), E_UNAVAILABLE, rows[i][1]);
 }
 
-TEST(a_reset_does_not_end_a_body)
+static enum code get_until_reset(const char *response)
 {
 	const struct get_options o = {
 	    .roots = fake_root_pem(), .body_max = 100, .answer_ms = WAIT_MS};
 
-	serve(span_str(OK "\r\nhalf"), true);
+	serve(span_str(response), true);
 	fake_resets(server);
-	assert_int_equal(
-	    get_url(&body, span_str(url), &o, &err), E_UNAVAILABLE);
+	return get_url(&body, span_str(url), &o, &err);
+}
+
+TEST(a_reset_does_not_end_a_body)
+{
+	REFUSED(get_until_reset(OK "\r\nhalf"), E_UNAVAILABLE, "reset by peer");
+}
+
+TEST(a_reset_does_not_hide_the_status_of_a_refusal)
+{
+	assert_int_not_equal(get_until_reset("HTTP/1.1 404 No\r\n\r\n"), E_OK);
+	assert_non_null(strstr(err.text, "404"));
 }
 
 TEST(a_request_accepts_any_type)
