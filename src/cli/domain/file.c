@@ -353,7 +353,7 @@ static enum code read_monitoring(
 	const struct field fields[] = {
 	    {"labels", .map = &r->f->monitoring_labels}, {0}};
 
-	r->f->monitoring = v != NULL;
+	r->f->monitoring = line_of(r->f->tree.top, "monitoring") != 0;
 	return fields_take(v, fields, &r->line, e);
 }
 

@@ -99,6 +99,14 @@ TEST(nothing_that_cuts_traffic_is_on_by_default)
 	    "quorate-seal}}");
 }
 
+TEST(a_section_monitoring_without_keys_turns_it_on)
+{
+	assert_int_equal(reads(HEAD EAST), E_OK);
+	assert_false(f->monitoring);
+	assert_int_equal(reads(HEAD EAST "monitoring:\n"), E_OK);
+	assert_true(f->monitoring);
+}
+
 TEST(the_founding_policy_has_the_files_signatures_and_the_other_defaults)
 {
 	assert_int_equal(
