@@ -285,7 +285,9 @@ enum code folder_rename(const struct store *s, const char *from, const char *to,
 
 /* ---- heal.c: what a start finds damaged ---- */
 
-#define STORE_REPLACE "remove this node and join a new one"
+#define STORE_REPLACE                                                          \
+	"run quorate member restore with an empty volume, or remove this "     \
+	"node and join a new one"
 
 /* raft/, as far as it can be read: log_damage says what cannot. */
 enum code heal_open_raft(struct store *s, struct err *e) MUST_CHECK;

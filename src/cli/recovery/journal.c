@@ -6,6 +6,7 @@
 #include "audit/acts.h"
 #include "base/clock.h"
 #include "base/fs.h"
+#include "ca/model/heirs.h"
 #include "cli/certs/target.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -61,6 +62,14 @@ static enum code note_revocation(
 	return rc;
 }
 
+static bool was_restored(struct session *s, uint64_t node)
+{
+	const struct ca_view *v;
+
+	return session_seen(s, &v, NULL) == E_OK &&
+	       ca_last_heir(v, node) != node;
+}
+
 static enum code submit(
     void *arg, const struct ca_entry *entry, struct span raw, struct err *e)
 {
@@ -72,7 +81,8 @@ static enum code submit(
 	json_t *o;
 	enum code rc;
 
-	w->records++;
+	if (w->records++ == 0)
+		w->restored = was_restored(w->s, entry->proposer);
 	if (entry->kind == CA_ADMIN)
 		return note_revocation(w, &entry->u.admin, e);
 	terminal_waits("Submitting the journal");
@@ -209,7 +219,7 @@ void submission_print(FILE *f, const struct submission *w)
 	if (w->crls > 0)
 		fprintf(f, "Offline CRLs submitted: %llu.\n",
 		    (unsigned long long)w->crls);
-	if (w->revoked > 0)
+	if (w->revoked > 0 && !w->restored)
 		fputs("Only that node could put the revoked ones on a CRL. "
 		      "Revoking "
 		      "its issuer makes proxies refuse all its certificates. "

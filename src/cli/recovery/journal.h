@@ -15,6 +15,8 @@ struct submission {
 	json_t *revocations;     /* in words; the session's */
 	json_t *commands;        /* that repeat each of those; likewise */
 	bool damaged;
+	bool
+	    restored; /* an heir has the node's issuers, and signs their CRLs */
 };
 
 /* The volume may have nothing to submit, and stays open. */

@@ -257,9 +257,13 @@ static void voter_alarms(struct node *n, struct front_status *out)
 			continue;
 		alarm(out, ALARM_voter_unreachable,
 		    "node %llu (%s) is unreachable: %s %s. Start it, "
-		    "or replace it (quorate member remove %llu)%s%s",
+		    "or %s %llu)%s%s",
 		    (unsigned long long)m->id, m->cluster, stop,
 		    out->offline.window_s == 0 ? "issuance" : "the log",
+		    n->view != NULL && n->view->policy.key_copies
+			? "if its volume is lost, restore it (quorate member "
+			  "restore"
+			: "replace it (quorate member remove",
 		    (unsigned long long)m->id,
 		    m->may_issue_until_ms == 0
 			? ""

@@ -105,8 +105,10 @@ static enum code check_quorum(struct node *n, struct err *e)
 	    "%zu: restore the lost files (see %s), or recover from %s; "
 	    "damage on this node: %s",
 	    all, whole, all / 2 + 1, n->dir,
-	    whole > 0 ? "an intact node (quorate recover --alone)"
-		      : "a backup (quorate snapshot restore)",
+	    whole == 0 ? "a backup (quorate snapshot restore)"
+	    : all == 2 ? "an intact node (quorate member restore, or else "
+			 "recover --alone)"
+		       : "an intact node (quorate recover --alone)",
 	    store_repairing(n->store));
 }
 

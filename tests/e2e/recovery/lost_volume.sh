@@ -108,7 +108,8 @@ same "each node holds one copy" "key-copy-2.bin key-copy-1.bin" "$(copies_at pri
 
 # ---- The old volume turns up ----
 
-check "its journal can be submitted" q journal submit remote.old
+expect 0 "its journal can be submitted, without advice to revoke the heir's issuer" 'a revocation covers [1-9]' \
+	eval 'q journal submit remote.old | tee submitted && no_match "issuer revoke" submitted'
 check "and the block then revokes what it had" wait_for 20 is_revoked primary "$T/unlogged"
 check "the late record is plausible" audited '.late >= 2 and .implausible_count == 0'
 must "the restored node stops" node_stop remote

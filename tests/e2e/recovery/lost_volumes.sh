@@ -128,6 +128,8 @@ check "and votes again" is_back third
 # ---- What is not restored, and the end of the copies ----
 
 must "south is stolen" eval 'node_kill south && wait_for 15 is_silent east south && q issuer suspend south --yes'
+check "the alarm does not advise a removal, which would rule out a restore" \
+	wait_for 15 status_of east 'any(.alarms[]; contains("restore it (quorate member restore"))'
 expect 1 "a suspended node is not restored" 'its issuers are suspended' q member restore south --data thief --seal-key south.seal
 copies() { find east west third -name 'key-copy-*' | wc -l; }
 same "three nodes hold the copies of three issuing nodes" 7 "$(copies)"
