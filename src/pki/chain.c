@@ -38,6 +38,10 @@ static uint64_t anchor_changed_ms(
 {
 	uint64_t ms = 0;
 
+	/* No superseded chains are kept, and this counts a new corporate root
+	 * too. */
+	if (v->level < CA_LEVEL_1_2)
+		return u->changed_ms;
 	for (const struct ca_superseded *s = v->superseded;
 	     s < v->superseded + v->superseded_n; s++)
 		if (ca_view_upstream_like(v, &s->chain) == u &&
@@ -51,6 +55,7 @@ uint64_t pki_lacks_new_root_before_ms(
 {
 	const struct ca_bundle *b = own_bundle(v);
 	struct span anchors[PKI_ANCHORS_MAX];
+	uint64_t ms;
 
 	if (b == NULL)
 		return 0;
@@ -58,8 +63,9 @@ uint64_t pki_lacks_new_root_before_ms(
 	    (ca_upstream_anchors(&v->upstream) ||
 		ca_upstream_anchors(&b->upstream)))
 		return announced_ms;
-	return anchor_changed_ms(
+	ms = anchor_changed_ms(
 	    v, b->of == CA_BUNDLE_NEXT ? &v->upstream : &b->upstream);
+	return ms < announced_ms ? ms : announced_ms;
 }
 
 enum code pki_pem_roots(struct buf *out, const struct ca_view *v, struct err *e)

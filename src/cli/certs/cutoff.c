@@ -162,6 +162,13 @@ bool cutoff_is_before_step(const void *step_ms, const json_t *cert)
 	       is_from_offline(cert);
 }
 
+/* The command's view shows no merges, so a whole offline window counts. */
+bool cutoff_step_lingers(const struct ca_view *v, uint64_t step_ms)
+{
+	return clock_unix_ms() <
+	       ca_renewed_ms(v, step_ms) + v->policy.offline_window_s * 1000;
+}
+
 static bool loses_renewal(const struct reading *q, const json_t *cert)
 {
 	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
@@ -397,9 +404,8 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 	out->delegated = has_delegate(v, UINT64_MAX);
 	out->applies |= out->delegated;
 	q.before_ms = pki_lacks_new_root_before_ms(v, next->changed_ms);
-	if (q.before_ms == 0 ||
-	    (q.before_ms < next->changed_ms &&
-		ca_renewed_ms(v, q.before_ms) < clock_unix_ms()))
+	if (q.before_ms == 0 || (q.before_ms < next->changed_ms &&
+				    !cutoff_step_lingers(v, q.before_ms)))
 		return E_OK;
 	out->effect = CUTOFF_LACKS_ROOT;
 	return read_pods(&q, s, e);

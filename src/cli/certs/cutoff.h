@@ -52,6 +52,8 @@ void cutoff_warn(
 bool cutoff_is_of_mesh(const json_t *cert);
 /* May its holder have missed the step of a root rotation at that uint64_t? */
 bool cutoff_is_before_step(const void *step_ms, const json_t *cert);
+/* Can a workload that has missed it still have a valid certificate? */
+bool cutoff_step_lingers(const struct ca_view *v, uint64_t step_ms);
 /* Who holds that certificate: NAMESPACE/ACCOUNT, or its first name. */
 void cutoff_holder(struct buf *out, const json_t *cert);
 /* Gives `take` the unexpired certificates of a selection, newest first.  So

@@ -15,7 +15,8 @@ struct preview {
 	bool unfinished; /* the step has begun */
 	uint64_t due_ms;
 	uint64_t force_ms; /* before then, --force can cut off more than pods */
-	struct err refusal; /* of a step that is due, without --force */
+	bool refused;      /* the step is due, but would fail without --force */
+	struct err refusal;
 	struct ca_admin command;
 	struct cutoff cost;
 	uint64_t removed_ms; /* of a root that proxies may still trust; or 0 */
@@ -57,34 +58,32 @@ static enum code find_due(struct preview *p, struct session *s,
 	return E_OK;
 }
 
-static void find_refusal(struct preview *p, struct session *s)
+static enum code check_step(struct session *s, int step, struct err *e)
 {
 	const struct rotation_gate gate = {s, false, ROTATION_WAIT_S};
 	struct ca_result node = {0};
 	const struct ca_view *v;
-	enum code rc = p->step == 2
-			   ? rotation_check_takeover(&gate, &p->refusal)
-			   : rotation_check_end(&gate, &p->refusal);
+	enum code rc;
 
-	if (rc == E_OK && p->step == 3 &&
-	    session_seen(s, &v, &p->refusal) == E_OK &&
-	    rotation_other_root(v) != NULL &&
-	    !shared_check_last_root(
+	if (step == 2)
+		return rotation_check_takeover(&gate, e);
+	if ((rc = rotation_check_end(&gate, e)) != E_OK ||
+	    (rc = session_seen(s, &v, e)) != E_OK ||
+	    rotation_other_root(v) == NULL ||
+	    shared_check_last_root(
 		v, rotation_other_root(v)->changed_ms, clock_unix_ms(), &node))
-		(void)err_set(&p->refusal, E_CONFLICT, "%s", node.why);
+		return rc;
+	return err_set(e, E_CONFLICT, "%s", node.why);
 }
 
-/* A proxy drops a root only when it gets a certificate, and a node that was
- * offline can have given out that root until its window closed. */
+/* A proxy drops a root only when it gets a certificate. */
 static enum code look_back(struct preview *p, struct session *s,
     const struct ca_view *v, struct err *e)
 {
 	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
 	enum code rc;
 
-	if (own == NULL ||
-	    clock_unix_ms() >=
-		ca_roots_settled_ms(v) + v->policy.offline_window_s * 1000)
+	if (own == NULL || !cutoff_step_lingers(v, own->changed_ms))
 		return E_OK;
 	p->removed_ms = own->changed_ms;
 	p->corporate_anchor = ca_upstream_anchors(&v->upstream);
@@ -120,8 +119,8 @@ static enum code look_ahead(struct preview *p, struct session *s,
 	} else {
 		p->command = rotation_end_command(s);
 	}
-	if (clock_unix_ms() >= p->due_ms)
-		find_refusal(p, s);
+	p->refused = clock_unix_ms() >= p->due_ms &&
+		     check_step(s, p->step, &p->refusal) != E_OK;
 	return cutoff_count(&p->cost, s, &p->command, 1, e);
 }
 
@@ -225,7 +224,7 @@ static void print(FILE *f, struct session *s, const struct preview *p)
 		time_text_from(when, p->due_ms / 1000 + 1, now_ms / 1000);
 	(void)fprintf(
 	    f, "The next step, %d of 3, would %s. ", p->step, steps[p->step]);
-	if (p->refusal.code == E_OK) {
+	if (!p->refused) {
 		(void)fprintf(f, "It is due %s.\n", when);
 	} else {
 		(void)fputs("It would be refused: ", f);
@@ -268,7 +267,7 @@ enum code rotation_preview(struct session *s, int begun, struct err *e)
 		    "dry_run", true, "step", p.step, "steps", 3, "unfinished",
 		    p.unfinished, "next_ms", (json_int_t)p.due_ms, "force_ms",
 		    (json_int_t)p.force_ms, "refusal",
-		    p.refusal.code != E_OK ? p.refusal.text : NULL, "pods",
+		    p.refused ? p.refusal.text : NULL, "pods",
 		    pods_json(p.cost.pods), "partial",
 		    p.cost.partial || p.unfinished, "delegated",
 		    p.cost.delegated);

@@ -18,6 +18,14 @@ begin() {
 	phrase=(--passphrase-file "$T/passphrase")
 	must "a clock" clock_make
 }
+with_outages() { # command that founds east...
+	outages_make
+	for name in east west south; do ln -s clock $name.clock; done
+	must "a trust domain with an offline window" "$@" --offline-window 72h
+	for name in west south; do must "$name joins" node_join $name; done
+	must "its tokens are taken" cluster_keys east
+	must "the windows are open" windows_open west
+}
 starts() { # account pod [node [option...]]
 	local node=${3:-east}
 	wait_for 30 request "$T/$2" "$(token east shop "$1" --pod "$2" --pod-uid "uid-$2")" --server "$(at "$node")" "${@:4}" &&
@@ -50,6 +58,36 @@ after_anchor() { # from to
 	check "status lists it" wait_for 20 json_of '[.cut_off.pods[].pod] == ["cart-1"]' status
 }
 
+anchor_after_announcement() {
+	begin
+	must "a corporate CA" corp_new root
+	must "a trust domain with the corporate anchor" corp_domain_new east root --anchor corporate
+	must "its tokens are taken" cluster_keys east
+	must "step 1" q root rotate --self-signed "${phrase[@]}"
+	clock_set 90000
+	must "a day later, a pod starts" starts cart cart-1
+	clock_set 90005
+	must "the anchor becomes own" q root renew --anchor own "${phrase[@]}"
+	check "step 2 is due, and costs nothing" json_of '.step == 2 and .refusal == null and .pods == []' "${look[@]}"
+	must "it needs no force" q root rotate "${phrase[@]}"
+	check "status lists no pod" json_of '.cut_off.pods // [] | length == 0' status
+	clock_set 180000
+	expect 0 "another day later, step 3 is due" '3 of 3.*It is due now' q "${look[@]}"
+}
+
+offline_across_anchor() {
+	begin
+	must "a corporate CA" corp_new root
+	with_outages corp_domain_new east root --anchor corporate
+	must "west is cut off" cut_off west
+	must "it misses a change of anchor" wait_for 20 q root renew --anchor own "${phrase[@]}"
+	clock_set 90000
+	must "a day later, it certifies a pod" starts cart cart-1 west
+	must "the link is back" heal
+	must "step 1" q root rotate --self-signed "${phrase[@]}"
+	check "the dry run lists that pod" json_of '[.pods[].pod] == ["cart-1"]' "${look[@]}"
+}
+
 long_lived() {
 	begin
 	must "a trust domain" domain_new east
@@ -66,12 +104,7 @@ long_lived() {
 
 offline() {
 	begin
-	outages_make
-	for name in east west south; do ln -s clock $name.clock; done
-	must "a trust domain with an offline window" domain_new east --offline-window 72h
-	for name in west south; do must "$name joins" node_join $name; done
-	must "its tokens are taken" cluster_keys east
-	must "the windows are open" windows_open west
+	with_outages domain_new east
 	cp admin/root.pem previous.pem
 	must "step 1" q_all root rotate "${phrase[@]}"
 	must "west is cut off" cut_off west
@@ -102,6 +135,8 @@ part() { # function argument...: in a trust domain of its own
 }
 part after_anchor own corporate
 part after_anchor corporate own
+part anchor_after_announcement
+part offline_across_anchor
 part long_lived
 part offline
 finish

@@ -181,6 +181,17 @@ TEST(a_rotation_needs_both_anchors_if_they_differ_and_one_is_corporate)
 	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 0);
 }
 
+TEST(below_level_8_any_change_of_the_anchor_before_a_rotation_counts)
+{
+	rotated();
+	v.level = CA_LEVEL_1_1;
+	b.upstream.changed_ms = 5;
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 5);
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 3), 3);
+	v.level = CA_LEVEL_1_2;
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 0);
+}
+
 TEST(the_bundle_endpoint_sends_the_corporate_path_first_if_it_was_ever_trusted)
 {
 	struct company_ca *ours = below(root->key, "root", old);
