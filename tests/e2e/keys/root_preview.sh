@@ -20,9 +20,9 @@ begin() {
 }
 with_outages() { # command that founds east...
 	outages_make
-	for name in east west south; do ln -s clock $name.clock; done
+	for name in east west south; do ln -s clock "$name.clock"; done
 	must "a trust domain with an offline window" "$@" --offline-window 72h
-	for name in west south; do must "$name joins" node_join $name; done
+	for name in west south; do must "$name joins" node_join "$name"; done
 	must "its tokens are taken" cluster_keys east
 	must "the windows are open" windows_open west
 }
@@ -116,7 +116,7 @@ offline() {
 	q "${look[@]}" -o json >waited.json 2>waited.err &
 	local waiting=$!
 	must "the link is back" heal
-	check "a dry run has waited for west" wait $waiting
+	check "a dry run has waited for west" wait "$waiting"
 	check "and for the merge" holds 'any(.pods[]; .pod == "cart-1")' <waited.json
 	expect 0 "the merge has started the wait again" 'It is due in 2[34] hours' q "${look[@]}"
 
