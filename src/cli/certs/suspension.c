@@ -100,10 +100,13 @@ static enum code check_listed(
 			return err_set(e, E_CONFLICT,
 			    "the CRL of node %llu (%.63s) lacks revoked "
 			    "certificates, which proxies would accept again: "
-			    "let that node run and sign it first, or add "
-			    "--force",
+			    "%s, or add --force",
 			    (unsigned long long)output_number(row, "node"),
-			    output_string(row, "cluster"));
+			    output_string(row, "cluster"),
+			    json_is_true(json_object_get(crl, "node_removed"))
+				? "that node is removed, so revoke its issuers "
+				  "instead"
+				: "let that node run and sign it first");
 	}
 	return E_OK;
 }

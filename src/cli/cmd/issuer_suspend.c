@@ -205,6 +205,8 @@ static enum code lift(const struct order *o, struct err *e)
 	o->command->kind = CA_ADMIN_LIFT_SUSPENSION;
 	if (rc == E_OK)
 		rc = keep_suspended(o, e);
+	if (rc == E_OK)
+		rc = suspension_check(o->s, o->command, e);
 	return rc == E_OK ? send_off(o, e)
 			  : err_wrap(e, rc, "nothing is lifted");
 }

@@ -122,4 +122,13 @@ expect 1 "and neither does a lift for its cluster" 'add --node ID' q issuer susp
 must "its issuers are revoked" q issuer revoke west "${phrase[@]}"
 check "the till is revoked now" wait_for 20 fails_with 'certificate revoked' accepts east till
 check "which ends the suspension" wait_for 20 json_of '.suspended == [] and all(.advice[]; .kind != "suspended")' status
+
+# ---- A lift that would be refused costs no signature ----
+
+must "north has issued, and is suspended" eval 'certifies north box east && q issuer suspend north --force --yes'
+must "its node is removed" eval 'north=$(q status -o json | jq ".suspended[0].node") && q member remove north --force && node_stop north'
+q revoke "$(serial box)" >/dev/null 2>&1
+must "two administrators must sign" eval 'q operator add bob --new bob && q policy set --admin-signatures 2'
+# shellcheck disable=SC2154 # eval has set it
+expect 1 "it is refused before it is requested" 'nothing is lifted.*that node is removed' q issuer suspend north --lift --node "$north"
 finish

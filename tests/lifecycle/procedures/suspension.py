@@ -42,5 +42,6 @@ def suspend(w, node, restart):
     w.eventually(proxies_agree, suspended)
     change(w, "issuer", "suspend", node, "--lift")
     for former in do(w, "status", "-o", "json").json()["suspended"]:  # the cluster's removed nodes
-        change(w, "issuer", "suspend", node, "--lift", "--node", former["node"])
+        # No node signs their CRLs, which may therefore lack revocations.
+        change(w, "issuer", "suspend", node, "--lift", "--node", former["node"], "--force")
     w.eventually(proxies_agree, None)
