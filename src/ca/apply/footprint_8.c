@@ -11,7 +11,10 @@
 
 static struct subject all_but(enum topic topic, uint64_t id)
 {
-	return (struct subject){.topic = topic, .id = id, .but = true};
+	struct subject s = numbered(topic, id);
+
+	s.but = true;
+	return s;
 }
 
 static void of_profile(struct footprint *f, const struct ca_profile *p)

@@ -104,7 +104,7 @@ static enum code try_quietly(
 static void print_skipped(FILE *f, struct session *s, struct request *r)
 {
 	const struct ca_envelope *env = request_envelope(r);
-	bool forced[CA_LONG_BATCH_MAX], any = false, ends = false;
+	bool forced[CA_LONG_BATCH_MAX] = {false}, any = false, ends = false;
 	struct checks k = request_checks(r, 0);
 	struct err why = {0};
 	enum code rc = E_OK;

@@ -103,9 +103,9 @@ enum code revoked_file_keep(const char *dir, const json_t *acts, struct err *e)
 
 	for (size_t i = 0; rc == E_OK && i < json_array_size(acts); i++) {
 		json_t *act = json_array_get(acts, i);
+		const char *key_id = revoked_by(act);
 
-		if (revoked_by(act) != NULL &&
-		    find(kept, revoked_by(act)) == NULL &&
+		if (key_id != NULL && find(kept, key_id) == NULL &&
 		    json_array_append(kept, act) != 0)
 			rc = err_nomem(e);
 	}

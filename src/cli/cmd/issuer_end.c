@@ -104,8 +104,10 @@ static enum code preview(struct cli_args *a, struct session *s,
 	size_t n = json_array_size(rows);
 	struct ca_admin *all = calloc(n + 1, sizeof(*all));
 	struct cutoff c = {0};
-	enum code rc = all != NULL ? E_OK : err_nomem(e);
+	enum code rc = E_OK;
 
+	if (all == NULL)
+		return err_nomem(e);
 	for (size_t i = 0; rc == E_OK && i < n; i++) {
 		all[i].kind = CA_ADMIN_REVOKE_ISSUER;
 		rc = key_of(

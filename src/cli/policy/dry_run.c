@@ -175,7 +175,7 @@ enum code dry_run(struct cli_args *a, const struct ca_admin *commands, size_t n,
 {
 	struct trial t = {.changes = json_array(), .groups = json_array()};
 	struct session *s = a->session;
-	const struct ca_view *was, *is;
+	const struct ca_view *was = NULL, *is;
 	enum code rc = s->change->steps->review(s, commands, n, false, e);
 
 	if (rc == E_OK)

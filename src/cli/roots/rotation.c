@@ -214,6 +214,7 @@ enum code rotation_check_end(const struct rotation_gate *g, struct err *e)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
 	struct ca_result refusal = {0};
+	const struct ca_bundle *last;
 	const struct ca_view *v;
 	size_t n;
 	enum code rc;
@@ -227,9 +228,10 @@ enum code rotation_check_end(const struct rotation_gate *g, struct err *e)
 		if ((rc = check_replaced(g, v, list[i], e)) != E_OK)
 			return rc;
 	/* Retire nothing if the nodes would refuse to drop the root. */
-	if (n > 0 && rotation_other_root(v) != NULL &&
-	    !shared_check_last_root(v, rotation_other_root(v)->changed_ms,
-		clock_unix_ms(), &refusal))
+	last = rotation_other_root(v);
+	if (n > 0 && last != NULL &&
+	    !shared_check_last_root(
+		v, last->changed_ms, clock_unix_ms(), &refusal))
 		return err_set(e, E_CONFLICT, "%s", refusal.why);
 	return E_OK;
 }
@@ -243,11 +245,11 @@ struct ca_admin rotation_end_command(const struct session *s)
 bool rotation_is_ended_by(const struct ca_view *v, const struct ca_admin *c)
 {
 	const struct ca_bundle *b = &c->u.set_trust_bundle;
+	const struct ca_bundle *other = rotation_other_root(v);
 
 	return c->kind == CA_ADMIN_SET_TRUST_BUNDLE && b->certs_n == 0 &&
-	       span_eq(b->trust_domain, v->trust_domain) &&
-	       rotation_other_root(v) != NULL &&
-	       rotation_other_root(v)->of == CA_BUNDLE_LAST;
+	       span_eq(b->trust_domain, v->trust_domain) && other != NULL &&
+	       other->of == CA_BUNDLE_LAST;
 }
 
 void rotation_tell_effects(FILE *f, const struct ca_view *v)
