@@ -24,7 +24,8 @@ static struct span take_all(struct span *s, const char *set)
 
 	while (taken.len < s->len && strchr(set, s->p[taken.len]) != NULL)
 		taken.len++;
-	*s = span_of(s->p + taken.len, s->len - taken.len);
+	if (taken.len > 0)
+		*s = span_of(s->p + taken.len, s->len - taken.len);
 	return taken;
 }
 
