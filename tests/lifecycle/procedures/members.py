@@ -56,7 +56,7 @@ def can_remove(m):
 def remove(w, node):
     m, gone = w.model, w.model.node(node)
     if not any(n is not gone and not n.witness for n in m.nodes):
-        change(w, "member", "remove", node, allow=(), refusal="last|only node")
+        change(w, "member", "remove", node, allow=(), refusal="last|only node|no active issuer")
         return False
     change(w, "member", "remove", node)
     m.remove(gone)
