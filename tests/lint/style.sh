@@ -33,8 +33,8 @@ cppcheck --quiet --std=c11 --error-exitcode=1 --inline-suppr -j 2 \
 	--enable=warning,portability --suppress=missingIncludeSystem \
 	--suppress=normalCheckLevelMaxBranches --suppress=internalAstError \
 	--suppress=syntaxError:src/kube/api.c \
-	-D'json_array_foreach(a,i,v)=for(i=0;(v=json_array_get(a,i));i++)' \
-	-D'json_object_foreach(o,k,v)=for(k=json_first(o);(v=json_object_get(o,k));k=json_next(k))' \
+	-D'json_array_foreach(a,i,v)=while((v=json_next(a,&i)))' \
+	-D'json_object_foreach(o,k,v)=while((v=json_next(o,&k)))' \
 	-Isrc -Iraft -Iinclude $(printf '%s\n' "$@" | grep -E '^(raft|src)/.*\.c$') || bad=1
 for page in docs/reference/man/*.[0-9]; do
 	[ -e "$page" ] || continue

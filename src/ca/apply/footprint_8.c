@@ -9,12 +9,10 @@
 
 #include "ca/internal.h"
 
-static struct subject all_but(enum topic topic, uint64_t id)
+static void reads_all_but(struct footprint *f, enum topic topic, uint64_t id)
 {
-	struct subject s = numbered(topic, id);
-
-	s.but = true;
-	return s;
+	reads(f, numbered(topic, id));
+	f->read[f->read_n - 1].but = true;
 }
 
 static void of_profile(struct footprint *f, const struct ca_profile *p)
@@ -64,7 +62,7 @@ static void of_removal(
 		ends(f, named(TOKEN_KEYS, n->cluster));
 	reads(f, all(NODE));
 	reads(f, all(VOTERS));
-	reads(f, all_but(ISSUING, id));
+	reads_all_but(f, ISSUING, id);
 }
 
 static void of_node(
@@ -102,7 +100,7 @@ static void of_ended_issuer(
 
 	writes(f, numbered(ISSUERS, node));
 	ends(f, numbered(ISSUING, node));
-	reads(f, all_but(ISSUING, node));
+	reads_all_but(f, ISSUING, node);
 	reads(f, all(ROOT));
 }
 
