@@ -26,7 +26,8 @@ static void subscription(struct span in)
 	if (wire_sds_request_decode(in, &r, &mem, NULL) != E_OK)
 		return;
 	for (size_t i = 0; i < r.names_n; i++)
-		if (memchr(r.names[i].p, '\0', r.names[i].len) != NULL)
+		if (r.names[i].len > 0 &&
+		    memchr(r.names[i].p, '\0', r.names[i].len) != NULL)
 			abort();
 	wire_free(mem);
 }
