@@ -177,7 +177,8 @@ static enum code scan(struct journal *j, struct span file, struct err *e)
 			at++;
 			continue;
 		}
-		j->damaged |= f.synced > first_bad;
+		/* Beyond the frame itself, it shows that bytes are missing. */
+		j->damaged |= f.synced > first_bad || f.synced > at;
 		if (f.record.len > 0)
 			rc = place_add(j, at, &f, e);
 		if (at < first_bad)
