@@ -35,8 +35,12 @@ takes() { # what the last steps print, then the command
 	[[ $2 == @(revoke|apply) ]] || words+=" $3"
 	tried[$words]=1
 	expect 0 "${*:2}" "$1" approved "${@:2}"
-	{ echo "\$ quorate ${*:2}" && sed -n '/^admin asks/,/^Your signature was added/p' steps | sed '$d'; } | masked |
+	{ echo "\$ quorate ${*:2}" && sed -n '/^admin asks/,/^Your signature was added/p' steps | sed '$d'; } | masked | shared_issuer_last |
 		sed -E 's/RS256:[^.]+/RS256:KID/; s/ci \([0-9a-f]+\)/ci (ID)/; s/in 2[34] hours/in DURATION/' >>reviews
+}
+# A rotation certifies the issuers in the order of their key IDs, which are random.
+shared_issuer_last() {
+	sed -E '/certify a shared issuer\.$/{N;s/(.*)\n(admin asks to certify issuers for .*)/\2\n\1/}'
 }
 shows() { # jq-expression command...
 	q "${@:2}" -o json | holds "$1"
