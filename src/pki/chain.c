@@ -32,21 +32,24 @@ size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX])
 	return n;
 }
 
-/* When the root of that chain last had the other kind of anchor; or 0. */
+/* When the root of that chain may last have had the other kind of anchor; or 0.
+ * Only a superseded chain shows that a change kept the anchor.  Level 7 stores
+ * none, and neither does a root's first chain. */
 static uint64_t anchor_changed_ms(
     const struct ca_view *v, const struct ca_upstream *u)
 {
-	uint64_t ms = 0;
+	uint64_t ms = u->changed_ms;
 
-	/* No superseded chains are kept, and this counts a new corporate root
-	 * too. */
-	if (v->level < CA_LEVEL_1_2)
-		return u->changed_ms;
-	for (const struct ca_superseded *s = v->superseded;
-	     s < v->superseded + v->superseded_n; s++)
-		if (ca_view_upstream_like(v, &s->chain) == u &&
-		    s->chain.anchor != u->anchor && s->changed_ms > ms)
-			ms = s->changed_ms;
+	for (size_t i = v->superseded_n; i > 0; i--) {
+		const struct ca_superseded *s = &v->superseded[i - 1];
+
+		if (s->changed_ms != ms ||
+		    ca_view_upstream_like(v, &s->chain) != u)
+			continue;
+		if (s->chain.anchor != u->anchor)
+			break;
+		ms = s->chain.changed_ms;
+	}
 	return ms;
 }
 

@@ -19,7 +19,7 @@ struct pki_chain {
  * or the imported CAs.  None comes twice.  Returns how many there are. */
 size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX]);
 /* During a root rotation: workloads that loaded their anchors before the time
- * that this returns cannot verify the new root's certificates.  0: all can, as
+ * that this returns can reject the new root's certificates.  0: none does, as
  * between two own anchors, because of the cross-certificate. */
 uint64_t pki_lacks_new_root_before_ms(
     const struct ca_view *v, uint64_t announced_ms);

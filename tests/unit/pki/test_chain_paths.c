@@ -181,15 +181,30 @@ TEST(a_rotation_needs_both_anchors_if_they_differ_and_one_is_corporate)
 	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 0);
 }
 
-TEST(below_level_8_any_change_of_the_anchor_before_a_rotation_counts)
+TEST(a_change_before_a_rotation_counts_unless_it_is_known_to_keep_the_anchor)
 {
+	struct ca_superseded s[2];
+
 	rotated();
-	v.level = CA_LEVEL_1_1;
+	corporate(&b.upstream, mid, CA_ANCHOR_OWN);
 	b.upstream.changed_ms = 5;
 	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 5);
 	assert_int_equal(pki_lacks_new_root_before_ms(&v, 3), 3);
-	v.level = CA_LEVEL_1_2;
+
+	/* Two changes of the corporate root, after one that has no row. */
+	s[0] = (struct ca_superseded){.chain = b.upstream, .changed_ms = 4};
+	s[0].chain.changed_ms = 2;
+	s[1] = (struct ca_superseded){.chain = b.upstream, .changed_ms = 5};
+	s[1].chain.changed_ms = 4;
+	v.superseded = s;
+	v.superseded_n = 2;
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 2);
+	s[0].chain.changed_ms = 0;
 	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 0);
+	s[0].chain.anchor = CA_ANCHOR_CORPORATE;
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 4);
+	s[1].chain.ids[0][0] ^= 1; /* another root's */
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 5);
 }
 
 TEST(the_bundle_endpoint_sends_the_corporate_path_first_if_it_was_ever_trusted)
