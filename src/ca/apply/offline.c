@@ -74,9 +74,15 @@ uint64_t ca_offline_until_ms(const struct ca_view *v, uint64_t node)
 	return window_s == 0 ? 0 : ca_complete_ms(v, node) + window_s * 1000;
 }
 
+uint64_t ca_widest_window_s(const struct ca_policy *p)
+{
+	return p->offline_window_s > p->window_before_s ? p->offline_window_s
+							: p->window_before_s;
+}
+
 bool offline_was_allowed(const struct ca_policy *p)
 {
-	return p->offline_window_s != 0 || p->window_before_s != 0;
+	return ca_widest_window_s(p) != 0;
 }
 
 static bool signs_crls(const struct ca_view *v, uint64_t node, uint64_t now_s)

@@ -22,6 +22,8 @@ bool ca_complete_after(const struct ca_view *v, uint64_t node, uint64_t index);
 uint64_t ca_offline_window_s(const struct ca_view *v, uint64_t node);
 /* Until then it may issue certificates that the log lacks.  0: it may not. */
 uint64_t ca_offline_until_ms(const struct ca_view *v, uint64_t node);
+/* The largest window that was ever in force. */
+uint64_t ca_widest_window_s(const struct ca_policy *p);
 /* Was a window ever in force? */
 bool offline_was_allowed(const struct ca_policy *p);
 

@@ -2,6 +2,8 @@
  * decides by these times which chain to drop. */
 #include "ca/apply/superseded.h"
 
+#include "ca/apply/offline.h"
+
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;
@@ -15,10 +17,7 @@ static uint64_t later(uint64_t a, uint64_t b)
 uint64_t superseded_offline_limit_ms(
     const struct ca_view *v, const struct ca_superseded *s)
 {
-	uint64_t window_s =
-	    later(v->policy.offline_window_s, v->policy.window_before_s);
-
-	return s->changed_ms + window_s * 1000;
+	return s->changed_ms + ca_widest_window_s(&v->policy) * 1000;
 }
 
 uint64_t superseded_workloads_end_s(

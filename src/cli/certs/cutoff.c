@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/values.h"
+#include "ca/apply/offline.h"
 #include "ca/model/cluster_change.h"
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
@@ -165,8 +166,8 @@ bool cutoff_is_before_step(const void *step_ms, const json_t *cert)
 /* The command's view shows no merges, so a whole offline window counts. */
 bool cutoff_step_lingers(const struct ca_view *v, uint64_t step_ms)
 {
-	return clock_unix_ms() <
-	       ca_renewed_ms(v, step_ms) + v->policy.offline_window_s * 1000;
+	return clock_unix_ms() < ca_renewed_ms(v, step_ms) +
+				     ca_widest_window_s(&v->policy) * 1000;
 }
 
 static bool loses_renewal(const struct reading *q, const json_t *cert)

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/custody.h"
+#include "ca/apply/offline.h"
 #include "cli/change/survivor_note.h"
 #include "cli/session/audit.h"
 #include "cli/change/revoked_file.h"
@@ -163,10 +164,7 @@ void recovery_note_signature(const struct recovery *r, const struct session *s)
  * other's window counts.  0: the others may have a quorum of their own. */
 static uint64_t issues_until_ms(const struct recovery *r)
 {
-	const struct ca_policy *p = &r->view->policy;
-	uint64_t window_s = p->offline_window_s > p->window_before_s
-				? p->offline_window_s
-				: p->window_before_s;
+	uint64_t window_s = ca_widest_window_s(&r->view->policy);
 	size_t others = 0;
 
 	for (size_t i = 0; i < r->view->nodes_n; i++)

@@ -135,10 +135,7 @@ static struct ca_view with_crls(
 static struct removal interval(const struct coverage *c,
     const struct ca_view *trust, uint64_t node, uint64_t now_ms)
 {
-	const struct ca_policy *p = &trust->policy;
-	uint64_t most_s = p->offline_window_s > p->window_before_s
-			      ? p->offline_window_s
-			      : p->window_before_s;
+	uint64_t most_s = ca_widest_window_s(&trust->policy);
 	struct ca_view v = with_crls(c, trust);
 	struct removal out = {.node = node};
 
@@ -401,11 +398,9 @@ json_t *coverage_json(
 		return NULL;
 	}
 	return json_pack("{s:b, s:o, s:o, s:I, s:O, s:I}", "allowed",
-	    trust->policy.offline_window_s != 0 ||
-		trust->policy.window_before_s != 0,
-	    "nodes", nodes, "gaps", gaps, "late", (json_int_t)c->late,
-	    "implausible", c->implausible, "implausible_count",
-	    (json_int_t)c->implausible_n);
+	    offline_was_allowed(&trust->policy), "nodes", nodes, "gaps", gaps,
+	    "late", (json_int_t)c->late, "implausible", c->implausible,
+	    "implausible_count", (json_int_t)c->implausible_n);
 }
 
 static const struct column node_columns[] = {

@@ -58,6 +58,19 @@ after_anchor() { # from to
 	check "status lists it" wait_for 20 json_of '[.cut_off.pods[].pod] == ["cart-1"]' status
 }
 
+anchor_before_upgrade() {
+	begin
+	must "a corporate CA" corp_new root
+	must "a trust domain at level 7" corp_domain_new east root --anchor corporate --level 7
+	must "its tokens are taken" cluster_keys east
+	must "a pod starts" starts cart cart-1
+	clock_set 5
+	must "the anchor becomes own" q root renew --anchor own "${phrase[@]}"
+	must "step 1" q root rotate --self-signed "${phrase[@]}"
+	must "the upgrade is finalized" wait_for 20 q upgrade finalize
+	check "the dry run lists the pod from before the upgrade" json_of '[.pods[].pod] == ["cart-1"]' "${look[@]}"
+}
+
 anchor_after_announcement() {
 	begin
 	must "a corporate CA" corp_new root
@@ -86,6 +99,8 @@ offline_across_anchor() {
 	must "the link is back" heal
 	must "step 1" q root rotate --self-signed "${phrase[@]}"
 	check "the dry run lists that pod" json_of '[.pods[].pod] == ["cart-1"]' "${look[@]}"
+	must "offline issuance is turned off" wait_for 20 q policy set --offline-window 0
+	check "the dry run still lists it" json_of '[.pods[].pod] == ["cart-1"]' "${look[@]}"
 }
 
 long_lived() {
@@ -135,6 +150,7 @@ part() { # function argument...: in a trust domain of its own
 }
 part after_anchor own corporate
 part after_anchor corporate own
+part anchor_before_upgrade
 part anchor_after_announcement
 part offline_across_anchor
 part long_lived
