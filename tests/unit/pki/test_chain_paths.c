@@ -183,7 +183,7 @@ TEST(a_rotation_needs_both_anchors_if_they_differ_and_one_is_corporate)
 
 TEST(a_change_before_a_rotation_counts_unless_it_is_known_to_keep_the_anchor)
 {
-	struct ca_superseded s[2];
+	static struct ca_superseded s[2];
 
 	rotated();
 	corporate(&b.upstream, mid, CA_ANCHOR_OWN);
