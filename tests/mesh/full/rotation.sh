@@ -24,7 +24,7 @@ company_signs_next() {
 	corp_answer issuing g2 && cp "$T/g2-chain.pem" "$T/g2-crls.pem" "$T/reader"
 }
 
-# The page's command, whose last word is grep's: it exits with 1 when no pod is left.
+# Runs the page's pipeline.  Its grep exits with 1 when no pod is left, which is not a failure.
 to_restart() { # cluster
 	manual how-to/rotate-root 'grep -Fxf' "s/--context primary/--context $1/; \$s/\$/ || [ \"\${PIPESTATUS[*]}\" = '0 0 1' ]/"
 }
