@@ -34,16 +34,37 @@ ending = threading.Event()
 
 # ---- The API server ----
 
-def api(method, path, body=None, kind="application/json"):
-    """The answer's object; None: there is no such thing."""
+def connect():
     tls = ssl.create_default_context(cafile=f"{CLUSTER}/ca.crt")
     tls.load_cert_chain(f"{CLUSTER}/admin.crt", f"{CLUSTER}/admin.key")
-    c = http.client.HTTPSConnection(SERVER, context=tls, timeout=20)
-    c.request(method, path, json.dumps(body) if body else None,
-              {"Content-Type": kind, "Accept": "application/json"})
-    r = c.getresponse()
-    text = r.read()
-    c.close()
+    return http.client.HTTPSConnection(SERVER, context=tls, timeout=20)
+
+
+kept = threading.local()
+
+
+def exchange(*request):
+    """Returns the response and its body.  Each thread keeps its connection,
+    because a TLS handshake for every poll starves the programs under test."""
+    old, kept.connection = getattr(kept, "connection", None), None
+    c = old or connect()
+    try:
+        c.request(*request)
+        r = c.getresponse()
+        text = r.read()
+    except (ConnectionError, ssl.SSLError):
+        c.close()
+        if old is None:
+            raise
+        return exchange(*request)  # the server has closed it, or restarted
+    kept.connection = c
+    return r, text
+
+
+def api(method, path, body=None, kind="application/json"):
+    """The answer's object; None: there is no such thing."""
+    r, text = exchange(method, path, json.dumps(body) if body else None,
+                       {"Content-Type": kind, "Accept": "application/json"})
     if r.status == 404:
         return None
     if r.status // 100 != 2:
