@@ -12,6 +12,7 @@
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "json/json.h"
 
 #define SEAL_KEY_LEN 32
 
@@ -101,22 +102,54 @@ static enum code may_be_sealed(
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
+static const char *seal_entry_of(const json_t *values)
+{
+	return output_string(json_object_get(values, "sealKey"), "key");
+}
+
+/* Puts the key into each entry that the node may read.  If the file names
+ * none, the release can still have the name that a rotation gave it.  That
+ * name stays, unless an earlier file stated it and the user lets it go. */
+static enum code fill_seal_entries(struct install *in, struct site *s,
+    json_t *values, json_t *entries, json_t *key, struct err *e)
+{
+	json_t *had = NULL, *next = NULL;
+	enum code rc = E_OK;
+	const char *entry = seal_entry_of(values), *former;
+
+	if (entry[0] == '\0' && !in->f->install.gitops) {
+		rc = install_release_values(in, s, values, &had, &next, e);
+		entry = seal_entry_of(next);
+	}
+	former = seal_entry_of(had);
+	json_set(entries, entry[0] != '\0' ? entry : "key", json_incref(key));
+	if (former[0] != '\0')
+		json_set(entries, former, json_incref(key));
+	json_decref(had);
+	json_decref(next);
+	return rc == E_OK && json_failed(entries) ? err_nomem(e) : rc;
+}
+
 /* `kubectl create` fails if another run has been faster. */
 static enum code create_seal_key(
-    struct site *s, const char *entry, struct err *e)
+    struct install *in, struct site *s, json_t *values, struct err *e)
 {
 	uint8_t key[SEAL_KEY_LEN];
 	char hex[2 * SEAL_KEY_LEN + 1];
-	json_t *secret;
+	json_t *secret = json_pack("{s:s, s:s, s:{s:s}, s:{}}", "apiVersion",
+	    "v1", "kind", "Secret", "metadata", "name", OBJECTS_SEAL_SECRET,
+	    "stringData");
+	json_t *text;
 	enum code rc;
 
 	random_bytes(key, sizeof(key));
 	hex_encode(hex, key, sizeof(key));
-	secret = json_pack("{s:s, s:s, s:{s:s}, s:{s:s}}", "apiVersion", "v1",
-	    "kind", "Secret", "metadata", "name", OBJECTS_SEAL_SECRET,
-	    "stringData", entry[0] != '\0' ? entry : "key", hex);
-	rc = secret != NULL ? kubectl_create(&s->kubectl, secret, false, e)
-			    : err_nomem(e);
+	text = json_string(hex);
+	rc = fill_seal_entries(
+	    in, s, values, json_object_get(secret, "stringData"), text, e);
+	if (rc == E_OK)
+		rc = kubectl_create(&s->kubectl, secret, false, e);
+	json_decref(text);
 	json_decref(secret);
 	sodium_memzero(key, sizeof(key));
 	sodium_memzero(hex, sizeof(hex));
@@ -125,7 +158,7 @@ static enum code create_seal_key(
 
 /* A Secret of another name is the user's own, as from a secret store. */
 static enum code give_seal_key(
-    struct install *in, struct site *s, const json_t *values, struct err *e)
+    struct install *in, struct site *s, json_t *values, struct err *e)
 {
 	const json_t *seal = json_object_get(values, "sealKey");
 	bool is = false, may = false;
@@ -150,7 +183,7 @@ static enum code give_seal_key(
 		   "%s: create the seal key, Secret " OBJECTS_SEAL_SECRET
 		   "; keep a copy outside the cluster",
 		   s->n->name)
-		   ? create_seal_key(s, output_string(seal, "key"), e)
+		   ? create_seal_key(in, s, values, e)
 		   : E_OK;
 }
 

@@ -307,6 +307,23 @@ static bool loses_seal_key(
 	       strcmp(had, OBJECTS_SEAL_SECRET) != 0;
 }
 
+enum code install_release_values(struct install *in, struct site *s,
+    json_t *values, json_t **had, json_t **next, struct err *e)
+{
+	json_t *given = objects_given_values(in->f, s->n), *release = NULL;
+	enum code rc = read_release(s, &release, e);
+	struct buf dropped = {0};
+
+	*had = json_incref(json_object_get(release, "config"));
+	*next = stated_values_next(*had, values, given, &dropped);
+	buf_free(&dropped);
+	json_decref(given);
+	json_decref(release);
+	if (rc != E_OK)
+		return err_wrap(e, rc, "cluster %s", s->n->name);
+	return *next != NULL ? E_OK : err_nomem(e);
+}
+
 enum code install_chart(
     struct install *in, struct site *s, json_t *values, struct err *e)
 {
