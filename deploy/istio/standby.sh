@@ -4,8 +4,8 @@
 #
 #   standby.sh save    copy the primary's Istio objects and Helm values to a Secret in the remote
 #   standby.sh check   print "current" if that Secret is, and "stale" if it is not
-#   standby.sh fetch   copy them from there to saved/REMOTE, as save and start also do
-#   standby.sh start   load those objects into the remote, and start istiod there
+#   standby.sh fetch   copy them from there to saved/REMOTE, as save also does
+#   standby.sh start   fetch them if they are newer, load them into the remote, and start istiod there
 #   standby.sh stop    return to the primary's istiod, and remove the copy
 #
 # Each can be repeated after an error.  They need kubectl 1.31, helm and jq.  start and stop
@@ -109,10 +109,12 @@ unpack() { # all-files
 	local name
 	mkdir -p "$saved"
 	echo '*' >"$saved/.gitignore"
+	rm -f "$saved/.unpacked"
 	for name in mesh istiod-primary istiod-remote; do
 		jq --arg name $name '.[$name][]' <<<"$1" >"$saved/$name.new"
 		mv "$saved/$name.new" "$saved/$name.json"
 	done
+	echo "$1" >"$saved/.unpacked"
 }
 fetch() {
 	local all
@@ -120,13 +122,23 @@ fetch() {
 	[ -n "$all" ] || fail "$remote_name has no saved files; quorate apply saves them while $primary_name is up"
 	unpack "$all"
 }
+# Files that came from the Secret as it is now stay, because someone may have corrected them after a theft.
+fetch_if_newer() {
+	local all
+	all=$(stored)
+	if [ -n "$all" ] && cmp -s - "$saved/.unpacked" <<<"$all"; then
+		echo "Using the files in $saved. To discard changes to them, run: $0 fetch"
+	else
+		fetch
+	fi
+}
 
 # Deny rules are always turned on, because no CRL can list what the lost primary has certified.
 # The deleted webhook leads to the primary, and only validates the remote's Istio objects.
 start() {
 	local identity
 	check_ready
-	fetch
+	fetch_if_newer
 	identity=$(jq -r --arg name "$remote_name" '
 		((.istiodRemote.injectionPath // .istiodRemote.injectionURL // "") |
 			capture("/cluster/(?<cluster>[^/]+)(/net/(?<network>[^/]+))?") // {}) as $path |

@@ -30,7 +30,12 @@ token_kept() {
 }
 as_primary() { kubectl --cache-dir "$T/reader/.kube/cache" --kubeconfig "$T/kept" "$@"; }
 reads_seal_key() { as_primary get --raw /api/v1/namespaces/quorate-system/secrets/quorate-seal; }
-seal_key() { kubectl --context remote --namespace quorate-system get secret quorate-seal -o json | holds .data.key; }
+ours() { kubectl --context remote --namespace quorate-system "$@"; }
+seal_key() { ours get secret quorate-seal -o json | holds '[.data[]][0]'; }
+seal_entries() { ours get secret quorate-seal -o json | holds '.data | keys | join(" ")'; }
+apply_edited() { # what sed changes in the file, option...
+	reader_runs "sed '$1' quorate.yaml >edited.yaml; quorate apply -f edited.yaml ${*:2}"
+}
 
 # Its pods keep running, and reach only their own API server.
 primary_cut_off() {
@@ -80,6 +85,16 @@ suspension_findings() {
 	q doctor --kube-context remote --server "$(at remote)" -o json |
 		holds '[.findings[].check | select(test("^suspension|^crl-configmap"))] | length'
 }
+NOTED='walk(if type == "object" and .name == "nobody" then .annotations.note = $note else . end)'
+policy_says() { jq --arg note "$1" "$NOTED" "$2" >"$T/noted" && cp "$T/noted" "$2"; } # note file
+secret_says() { # note
+	ours get secret quorate-standby -o json | jq -r '.data[]' | base64 -d | gzip -d >"$T/stored" &&
+		policy_says "$1" "$T/stored" &&
+		ours patch secret quorate-standby --patch "data: {saved.json.gz: $(gzip <"$T/stored" | base64 -w0)}"
+}
+loaded_note() {
+	kubectl --context remote --namespace pay get authorizationpolicy nobody -o 'jsonpath={.metadata.annotations.note}'
+}
 
 prepared_mesh_new
 must "the remote's node certifies own" key_from remote own
@@ -100,6 +115,13 @@ kill "$watching"
 check "the remote's node goes offline" wait_for 30 is_offline remote
 standby_refuses bag
 check "the standby does not revive the token" fails_with 'Unauthorized|must be logged in' reads_seal_key
+
+must "the engineer corrects a saved policy" policy_says corrected "$T/reader/saved/remote/mesh.json"
+must "and starts the standby again" on_call 'standby.sh start'
+same "it loads the correction" corrected "$(loaded_note)"
+must "the Secret gets newer files" secret_says newer
+must "and the standby is started again" on_call 'standby.sh start'
+same "it loads those in place of older local files" newer "$(loaded_note)"
 
 must "the thief serves with a key that the primary certified" key_serves safe 1
 must "and the remote with one of its own" key_serves own 2
@@ -137,9 +159,17 @@ check "and the remote its token" fails_with 'Unauthorized|must be logged in' rea
 leaked=$(seal_key)
 check "till accepts a key that the remote's former node certified" served own
 must "that node is removed" typed_approval runbook 'member remove'
+expect 6 "a newer file names another entry of the Secret" 'remote: give the chart' \
+	apply_edited 's/remote: {/&values: {sealKey: {key: key-2}}, /'
+must "the Secret is deleted" ours delete secret quorate-seal
+expect 6 "apply, with the older file, asks which is right" 'no longer states: sealKey' apply_edited ''
+same "the new Secret suits either answer" 'key key-2' "$(seal_entries)"
+expect 6 "the older file is right" 'without sealKey' apply_edited '' --drop-values
+must "Helm names the entries, as after a rotation" helm upgrade quorate "$T/reader/rendered/chart" \
+	--kube-context remote --namespace quorate-system --reuse-values --set sealKey.key=key-3,sealKey.previousKey=key
 expect 6 "its volume and seal key are deleted, and apply waits for an approval" \
 	'Node remote was removed .quorate issuer approve' runbook 'creates a seal key'
-check "the remote has a new seal key" seal_key
+same "the remote has a new seal key, where its chart looks" key-3 "$(seal_entries)"
 check "which is not the one that leaked" test "$(seal_key)" != "$leaked"
 must "the new node is approved" typed_approval runbook 'approve remote'
 must "and votes" wait_for 60 node_voter remote
