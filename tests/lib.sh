@@ -253,7 +253,9 @@ clock_make() {
 # Forwards, time passes.  Backwards, the clock steps.
 clock_set() { # seconds-ahead [file]
 	local file=${2:-$T/clock} us=$(($1 * 1000000)) was=0 passed=0
-	[ ! -s "$file" ] || read -r was passed < <(od -An -td8 "$file")
+	# No process substitution: bash 5.2 can keep its PID, and then waits for ever
+	# for a later command with the same one.  A long run does reuse PIDs.
+	[ ! -s "$file" ] || read -r was passed <<<"$(od -An -td8 "$file")"
 	clock_write "$file" "$us" $((passed + (us > was ? us - was : 0)))
 }
 
@@ -462,12 +464,13 @@ domain_new() { # node [option of init...]: init, start, ready
 
 # Ask with a token; the node runs and waits to be approved.
 node_ask() { # node [option of join...]
-	local n=$1
+	local n=$1 said
 	shift
 	node_name "$n"
-	q token create --cluster "$n" --out "$T/tokens/join-$n" 2>/dev/null &&
-		q join --token-file "$T/tokens/join-$n" --data "$T/$n" \
-			--listen "${ADDR[$n]}" --no-wait "$@" >/dev/null &&
+	said=$(q token create --cluster "$n" --out "$T/tokens/join-$n" 2>&1) ||
+		{ echo "$said" >&2; return 1; }
+	q join --token-file "$T/tokens/join-$n" --data "$T/$n" \
+		--listen "${ADDR[$n]}" --no-wait "$@" >/dev/null &&
 		node_start "$n"
 }
 
