@@ -2,11 +2,12 @@
 # Runs a standby istiod in the remote of a primary-remote mesh (docs/runbooks/primary-lost.md).
 # `quorate apply` writes this script, and what it needs, to rendered/REMOTE/standby.
 #
-#   standby.sh save    copy the primary's Istio objects and Helm values to a Secret in the remote
-#   standby.sh check   print "current" if that Secret is, and "stale" if it is not
-#   standby.sh fetch   copy them from there to saved/REMOTE, as save also does
-#   standby.sh start   fetch them if they are newer, load them into the remote, and start istiod there
-#   standby.sh stop    return to the primary's istiod, and remove the copy
+#   standby.sh save     copy the primary's Istio objects and Helm values to a Secret in the remote
+#   standby.sh check    print "current" if that Secret is, and "stale" if it is not
+#   standby.sh fetch    copy them from there to saved/REMOTE, as save and start also do
+#   standby.sh correct  copy saved/REMOTE back to the Secret, after you have edited those files
+#   standby.sh start    load those objects into the remote, and start istiod there
+#   standby.sh stop     return to the primary's istiod, and remove the copy
 #
 # Each can be repeated after an error.  They need kubectl 1.31, helm and jq.  start and stop
 # also need ISTIO_HOME, the directory of the installed Istio release.  If your kubectl contexts
@@ -93,12 +94,15 @@ save() {
 	if [ "$all" = "$had" ]; then
 		echo "The saved files are current."
 	else
-		gzip -9n <<<"$all" |
-			store create secret generic quorate-standby --from-file saved.json.gz=/dev/stdin --dry-run=client --output json |
-			store apply --server-side --field-manager standby --filename - >/dev/null
-		echo "Saved the files in the Secret quorate-standby of $remote_name."
+		put "$all"
 	fi
 	unpack "$all"
+}
+put() { # all-files
+	gzip -9n <<<"$1" |
+		store create secret generic quorate-standby --from-file saved.json.gz=/dev/stdin --dry-run=client --output json |
+		store apply --server-side --force-conflicts --field-manager standby --filename - >/dev/null
+	echo "Saved the files in the Secret quorate-standby of $remote_name."
 }
 stored() {
 	local packed
@@ -109,12 +113,17 @@ unpack() { # all-files
 	local name
 	mkdir -p "$saved"
 	echo '*' >"$saved/.gitignore"
-	rm -f "$saved/.unpacked"
+	rm -f "$saved/.unedited"
 	for name in mesh istiod-primary istiod-remote; do
 		jq --arg name $name '.[$name][]' <<<"$1" >"$saved/$name.new"
 		mv "$saved/$name.new" "$saved/$name.json"
 	done
-	echo "$1" >"$saved/.unpacked"
+	local_files >"$saved/.unedited.new"
+	mv "$saved/.unedited.new" "$saved/.unedited"
+}
+local_files() {
+	jq -cSn --slurpfile primary "$saved/istiod-primary.json" --slurpfile remote "$saved/istiod-remote.json" \
+		--slurpfile mesh "$saved/mesh.json" '{"istiod-primary": $primary, "istiod-remote": $remote, "mesh": $mesh}'
 }
 fetch() {
 	local all
@@ -122,15 +131,36 @@ fetch() {
 	[ -n "$all" ] || fail "$remote_name has no saved files; quorate apply saves them while $primary_name is up"
 	unpack "$all"
 }
-# Files that came from the Secret as it is now stay, because someone may have corrected them after a theft.
-fetch_if_newer() {
-	local all
-	all=$(stored)
-	if [ -n "$all" ] && cmp -s - "$saved/.unpacked" <<<"$all"; then
-		echo "Using the files in $saved. To discard changes to them, run: $0 fetch"
-	else
-		fetch
-	fi
+
+# After a theft, the saved files can have the thief's changes.  Corrections go into the Secret,
+# so that they reach whoever starts the standby or rebuilds the primary.
+correct() {
+	local all had
+	all=$(local_files) || fail "cannot read the files in $saved, so the Secret is unchanged"
+	had=$(stored | jq -cS .)
+	[ "$had" = "$all" ] || cmp -s - "$saved/.unedited" <<<"$had" ||
+		fail "the Secret has other files than those that were edited, and is unchanged;" \
+			"note your changes, run $0 fetch, and make them again"
+	put "$all"
+	unpack "$all"
+	echo "If the standby runs, load the files with: $0 start"
+}
+check_unedited() {
+	[ ! -f "$saved/.unedited" ] || local_files 2>/dev/null | cmp -s - "$saved/.unedited" ||
+		fail "the files in $saved were edited; to keep those changes, run $0 correct," \
+			"or to discard them, run $0 fetch; then run start again"
+}
+
+# Objects that an earlier start has loaded, and that the files no longer have, are deleted.
+load_objects() {
+	local gone
+	kubectl --context "$remote_context" apply --server-side --field-manager standby --filename "$saved/mesh.json"
+	remote api-resources --categories istio-io >/dev/null 2>&1 || true
+	gone=$(remote get istio-io --all-namespaces --selector quorate.io/standby --output json |
+		jq --slurpfile wanted "$saved/mesh.json" '
+			def id: [.kind, .metadata.namespace, .metadata.name];
+			.items[] | select(id | IN($wanted[] | id) | not)')
+	[ -z "$gone" ] || kubectl --context "$remote_context" delete --ignore-not-found --filename - <<<"$gone"
 }
 
 # Deny rules are always turned on, because no CRL can list what the lost primary has certified.
@@ -138,14 +168,15 @@ fetch_if_newer() {
 start() {
 	local identity
 	check_ready
-	fetch_if_newer
+	check_unedited
+	fetch
 	identity=$(jq -r --arg name "$remote_name" '
 		((.istiodRemote.injectionPath // .istiodRemote.injectionURL // "") |
 			capture("/cluster/(?<cluster>[^/]+)(/net/(?<network>[^/]+))?") // {}) as $path |
 		"global.multiCluster.clusterName=\($path.cluster // .global.multiCluster.clusterName // $name)," +
 		"global.network=\($path.network // .global.network // "")"' "$saved/istiod-remote.json")
 	remote delete validatingwebhookconfiguration istiod-default-validator --ignore-not-found
-	kubectl --context "$remote_context" apply --server-side --field-manager standby --filename "$saved/mesh.json"
+	load_objects
 	remote apply --filename "$here/istiod-tls.yaml" --filename "$here/gateway-api.yaml"
 	upgrade_node istiod=true,denyRules.enabled=true
 	remote wait --timeout=5m --for='jsonpath={.data.ca\.crt}' secret/istiod-tls
@@ -179,9 +210,9 @@ stop() {
 }
 
 case $#:${1-} in
-1:save | 1:check | 1:fetch | 1:start | 1:stop) "$1" ;;
+1:save | 1:check | 1:fetch | 1:correct | 1:start | 1:stop) "$1" ;;
 *)
-	echo "usage: $0 save|check|fetch|start|stop" >&2
+	echo "usage: $0 save|check|fetch|correct|start|stop" >&2
 	exit 2
 	;;
 esac

@@ -20,9 +20,9 @@ peers_need
 world_new
 
 # A command in the runbook's text.
-inline() { # its last option
+inline() { # its last word
 	local command
-	command=$(grep -oP "\`\Kquorate [^\`]* $1(?=\`)" "$THEFT_RUNBOOK") && reader_runs "$command"
+	command=$(grep -oP "\`\K(quorate|rendered/)[^\`]* $1(?=\`)" "$THEFT_RUNBOOK") && reader_runs "$command"
 }
 token_kept() {
 	kubectl --context primary --namespace istio-system get secret istio-remote-secret-remote -o json |
@@ -85,15 +85,13 @@ suspension_findings() {
 	q doctor --kube-context remote --server "$(at remote)" -o json |
 		holds '[.findings[].check | select(test("^suspension|^crl-configmap"))] | length'
 }
-NOTED='walk(if type == "object" and .name == "nobody" then .annotations.note = $note else . end)'
-policy_says() { jq --arg note "$1" "$NOTED" "$2" >"$T/noted" && cp "$T/noted" "$2"; } # note file
-secret_says() { # note
-	ours get secret quorate-standby -o json | jq -r '.data[]' | base64 -d | gzip -d >"$T/stored" &&
-		policy_says "$1" "$T/stored" &&
-		ours patch secret quorate-standby --patch "data: {saved.json.gz: $(gzip <"$T/stored" | base64 -w0)}"
+saved_files=$T/reader/saved/remote
+policy_is_deleted() { # name: from the saved files
+	jq --arg name "$1" 'select(.metadata.name != $name)' "$saved_files/mesh.json" >"$T/mesh.json" &&
+		cp "$T/mesh.json" "$saved_files"
 }
-loaded_note() {
-	kubectl --context remote --namespace pay get authorizationpolicy nobody -o 'jsonpath={.metadata.annotations.note}'
+loaded_policies() {
+	kubectl --context remote get authorizationpolicy --all-namespaces -o json | holds '[.items[].metadata.name] | sort | join(" ")'
 }
 
 prepared_mesh_new
@@ -116,12 +114,19 @@ check "the remote's node goes offline" wait_for 30 is_offline remote
 standby_refuses bag
 check "the standby does not revive the token" fails_with 'Unauthorized|must be logged in' reads_seal_key
 
-must "the engineer corrects a saved policy" policy_says corrected "$T/reader/saved/remote/mesh.json"
+same "the standby has the saved policies and the deny rules" 'no-guest nobody quorate-deny' "$(loaded_policies)"
+cp -a "$saved_files" "$T/fetched"
+must "the engineer deletes a policy from the saved files" policy_is_deleted nobody
+expect 1 "a start does not discard that change" 'were edited.*standby.sh correct' on_call 'standby.sh start'
+must "a file is mistyped" eval 'cp "$saved_files/mesh.json" "$T" && echo "{" >>"$saved_files/mesh.json"'
+expect 1 "it is not stored" 'the Secret is unchanged' inline correct
+cp "$T/mesh.json" "$saved_files"
+must "the correction is stored" inline correct
+must "a colleague edits files from before that" eval 'cp -a "$T/fetched/." "$saved_files" && policy_is_deleted no-guest'
+expect 1 "which cannot undo the correction" 'the Secret has other files' inline correct
+must "another machine has no files" rm -r "$saved_files"
 must "and starts the standby again" on_call 'standby.sh start'
-same "it loads the correction" corrected "$(loaded_note)"
-must "the Secret gets newer files" secret_says newer
-must "and the standby is started again" on_call 'standby.sh start'
-same "it loads those in place of older local files" newer "$(loaded_note)"
+same "which deletes that policy, and no other" 'no-guest quorate-deny' "$(loaded_policies)"
 
 must "the thief serves with a key that the primary certified" key_serves safe 1
 must "and the remote with one of its own" key_serves own 2

@@ -102,30 +102,25 @@ static enum code may_be_sealed(
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
-static const char *seal_entry_of(const json_t *values)
-{
-	return output_string(json_object_get(values, "sealKey"), "key");
-}
-
-/* Puts the key into each entry that the node may read.  If the file names
- * none, the release can still have the name that a rotation gave it.  That
- * name stays, unless an earlier file stated it and the user lets it go. */
+/* Puts the key into the entry that the installed chart reads, and into the one
+ * that it will read with the file's values.  Those differ while the file is
+ * older or newer than the cluster, and either may turn out to be right. */
 static enum code fill_seal_entries(struct install *in, struct site *s,
     json_t *values, json_t *entries, json_t *key, struct err *e)
 {
-	json_t *had = NULL, *next = NULL;
-	enum code rc = E_OK;
-	const char *entry = seal_entry_of(values), *former;
+	const char *now =
+	    s->has_chart ? strrchr(s->node.config.seal_key_file, '/') : NULL;
+	const char *later;
+	json_t *next = NULL;
+	enum code rc = in->f->install.gitops
+			   ? E_OK
+			   : install_next_values(in, s, values, &next, e);
 
-	if (entry[0] == '\0' && !in->f->install.gitops) {
-		rc = install_release_values(in, s, values, &had, &next, e);
-		entry = seal_entry_of(next);
-	}
-	former = seal_entry_of(had);
-	json_set(entries, entry[0] != '\0' ? entry : "key", json_incref(key));
-	if (former[0] != '\0')
-		json_set(entries, former, json_incref(key));
-	json_decref(had);
+	later = output_string(
+	    json_object_get(next != NULL ? next : values, "sealKey"), "key");
+	json_set(entries, later[0] != '\0' ? later : "key", json_incref(key));
+	if (now != NULL)
+		json_set(entries, now + 1, json_incref(key));
 	json_decref(next);
 	return rc == E_OK && json_failed(entries) ? err_nomem(e) : rc;
 }

@@ -307,15 +307,15 @@ static bool loses_seal_key(
 	       strcmp(had, OBJECTS_SEAL_SECRET) != 0;
 }
 
-enum code install_release_values(struct install *in, struct site *s,
-    json_t *values, json_t **had, json_t **next, struct err *e)
+enum code install_next_values(struct install *in, struct site *s,
+    json_t *values, json_t **next, struct err *e)
 {
 	json_t *given = objects_given_values(in->f, s->n), *release = NULL;
 	enum code rc = read_release(s, &release, e);
 	struct buf dropped = {0};
 
-	*had = json_incref(json_object_get(release, "config"));
-	*next = stated_values_next(*had, values, given, &dropped);
+	*next = stated_values_next(
+	    json_object_get(release, "config"), values, given, &dropped);
 	buf_free(&dropped);
 	json_decref(given);
 	json_decref(release);

@@ -127,10 +127,10 @@ bool install_enforces(
 /* helm.c: brings the release to those values of the file. */
 enum code install_chart(struct install *in, struct site *s, json_t *values,
     struct err *e) MUST_CHECK;
-/* helm.c: the release's values now (NULL if there is no release), and those
- * that install_chart() would give it.  The caller frees both. */
-enum code install_release_values(struct install *in, struct site *s,
-    json_t *values, json_t **had, json_t **next, struct err *e) MUST_CHECK;
+/* helm.c: all values that install_chart() would give the release.  The caller
+ * frees them. */
+enum code install_next_values(struct install *in, struct site *s,
+    json_t *values, json_t **next, struct err *e) MUST_CHECK;
 /* known_values.c: E_INVAL if the file has a value that this command's chart
  * does not know. */
 enum code install_check_values(
