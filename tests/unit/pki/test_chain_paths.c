@@ -205,6 +205,23 @@ TEST(a_change_before_a_rotation_counts_unless_it_is_known_to_keep_the_anchor)
 	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 4);
 	s[1].chain.ids[0][0] ^= 1; /* another root's */
 	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 5);
+
+	/* The latest change has no row, so earlier rows say nothing of it. */
+	s[0].chain.anchor = CA_ANCHOR_OWN;
+	v.superseded_n = 1;
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 5);
+}
+
+TEST(the_change_that_counts_is_that_of_the_root_which_the_rotation_replaces)
+{
+	rotated();
+	corporate(&v.upstream, below(root->key, "root", old), CA_ANCHOR_OWN);
+	corporate(&b.upstream, mid, CA_ANCHOR_OWN);
+	v.upstream.changed_ms = 3;
+	b.upstream.changed_ms = 5;
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 5);
+	b.of = CA_BUNDLE_NEXT;
+	assert_int_equal(pki_lacks_new_root_before_ms(&v, 7), 3);
 }
 
 TEST(the_bundle_endpoint_sends_the_corporate_path_first_if_it_was_ever_trusted)
