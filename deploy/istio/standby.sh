@@ -7,7 +7,7 @@
 #   standby.sh fetch    copy them from there to saved/REMOTE, as save and start also do
 #   standby.sh correct  copy saved/REMOTE back to the Secret, after you have edited those files
 #   standby.sh start    load those objects into the remote, and start istiod there
-#   standby.sh stop     return to the primary's istiod, and remove the copy
+#   standby.sh stop     store any edits as correct does, return to the primary's istiod, and remove the copy
 #
 # Each can be repeated after an error.  They need kubectl 1.31, helm and jq.  start and stop
 # also need ISTIO_HOME, the directory of the installed Istio release.  If your kubectl contexts
@@ -34,9 +34,13 @@ rules() { "$1" get authorizationpolicy quorate-deny --ignore-not-found --output 
 
 # Helm 4 otherwise refuses to change what Flux has installed.  Helm 3 has no such option.
 upgrade() { # namespace release chart option...
-	local force=()
+	local force=() state
 	[[ $(helm upgrade --help) != *--force-conflicts* ]] || force=(--force-conflicts)
-	helm upgrade "$2" "$3" --kube-context "$remote_context" --namespace "$1" "${force[@]}" "${@:4}" >/dev/null
+	helm upgrade "$2" "$3" --kube-context "$remote_context" --namespace "$1" "${force[@]}" "${@:4}" >/dev/null && return
+	state=$(helm status "$2" --kube-context "$remote_context" --namespace "$1" --output json | jq -r .info.status)
+	[[ $state == pending-* ]] || exit 1
+	fail "Helm is changing the release $2, or was killed while it did; in that case, run:" \
+		"kubectl --context $remote_context --namespace $1 delete secret --selector owner=helm,name=$2,status=$state"
 }
 upgrade_istio() { upgrade istio-system "$1" "$ISTIO_HOME/manifests/charts/$2" "${@:3}"; } # release chart option...
 upgrade_node() { upgrade quorate-system quorate "$here/../../chart" --reuse-values --set "$1"; } # values
@@ -110,12 +114,18 @@ stored() {
 	[ -z "$packed" ] || base64 --decode <<<"$packed" | gzip -d
 }
 unpack() { # all-files
-	local name
+	local name kept names=(mesh istiod-primary istiod-remote)
 	mkdir -p "$saved"
 	echo '*' >"$saved/.gitignore"
-	rm -f "$saved/.unedited"
-	for name in mesh istiod-primary istiod-remote; do
-		jq --arg name $name '.[$name][]' <<<"$1" >"$saved/$name.new"
+	if is_edited && [ "$(local_files 2>/dev/null)" != "$1" ]; then
+		kept=$(mktemp -d "$saved/edited-$(date -u +%Y%m%d)-XXXX")
+		for name in "${names[@]}"; do
+			[ ! -e "$saved/$name.json" ] || cp -p "$saved/$name.json" "$kept"
+		done
+		echo "Kept a copy of your edited files in $kept" # quorate apply passes this line on
+	fi
+	for name in "${names[@]}"; do
+		jq --arg name "$name" '.[$name][]' <<<"$1" >"$saved/$name.new"
 		mv "$saved/$name.new" "$saved/$name.json"
 	done
 	local_files >"$saved/.unedited.new"
@@ -125,9 +135,15 @@ local_files() {
 	jq -cSn --slurpfile primary "$saved/istiod-primary.json" --slurpfile remote "$saved/istiod-remote.json" \
 		--slurpfile mesh "$saved/mesh.json" '{"istiod-primary": $primary, "istiod-remote": $remote, "mesh": $mesh}'
 }
+is_edited() {
+	[ -n "$(find "$saved" -maxdepth 1 -name '*.json' 2>/dev/null)" ] &&
+		! { local_files | cmp -s - "$saved/.unedited"; } 2>/dev/null
+}
 fetch() {
 	local all
 	all=$(stored)
+	[ -n "$all" ] || [ ! -f "$saved/mesh.json" ] ||
+		fail "$remote_name has no saved files; to store those in $saved, run $0 correct"
 	[ -n "$all" ] || fail "$remote_name has no saved files; quorate apply saves them while $primary_name is up"
 	unpack "$all"
 }
@@ -135,26 +151,44 @@ fetch() {
 # After a theft, the saved files can have the thief's changes.  Corrections go into the Secret,
 # so that they reach whoever starts the standby or rebuilds the primary.
 correct() {
-	local all had
-	all=$(local_files) || fail "cannot read the files in $saved, so the Secret is unchanged"
-	had=$(stored | jq -cS .)
-	[ "$had" = "$all" ] || cmp -s - "$saved/.unedited" <<<"$had" ||
-		fail "the Secret has other files than those that were edited, and is unchanged;" \
-			"note your changes, run $0 fetch, and make them again"
-	put "$all"
-	unpack "$all"
+	store_edits
 	echo "If the standby runs, load the files with: $0 start"
 }
-check_unedited() {
-	[ ! -f "$saved/.unedited" ] || local_files 2>/dev/null | cmp -s - "$saved/.unedited" ||
-		fail "the files in $saved were edited; to keep those changes, run $0 correct," \
-			"or to discard them, run $0 fetch; then run start again"
+# A shell that writes to the file that it reads leaves it empty.
+are_complete() { # all-files
+	{ local_files && echo "${1:-null}"; } | jq -es '
+		(.[1].mesh == [] or .[0].mesh != []) and (.[0] |
+			all(.["istiod-primary", "istiod-remote"]; length == 1) and
+			all(.mesh[]; .apiVersion and .kind and .metadata.name and (.kind == "Namespace" or .metadata.namespace)))' >/dev/null
+}
+store_edits() {
+	local all had
+	had=$(stored | jq -cS .)
+	are_complete "$had" ||
+		fail "a file in $saved is empty or not JSON, or has an object without a kind, name or namespace," \
+			"so the Secret is unchanged"
+	# An object that was added by hand needs the label by which start and stop delete it.
+	jq -s '{items: map(select(.kind != "Namespace"))}' "$saved/mesh.json" | jq -S -f "$here/standby.jq" >"$saved/mesh.new"
+	mv "$saved/mesh.new" "$saved/mesh.json"
+	all=$(local_files)
+	if [ "$had" = "$all" ]; then
+		echo "The Secret quorate-standby of $remote_name already has these files."
+	else
+		[ -z "$had" ] || cmp -s - "$saved/.unedited" <<<"$had" ||
+			fail "the Secret has other files than those that were edited, and is unchanged;" \
+				"run $0 fetch, which keeps a copy of your files, and make your changes again"
+		put "$all"
+	fi
+	unpack "$all"
 }
 
 # Objects that an earlier start has loaded, and that the files no longer have, are deleted.
 load_objects() {
 	local gone
-	kubectl --context "$remote_context" apply --server-side --field-manager standby --filename "$saved/mesh.json"
+	[ ! -s "$saved/mesh.json" ] ||
+		kubectl --context "$remote_context" apply --server-side --field-manager standby --filename "$saved/mesh.json" ||
+		fail "not all objects were loaded; if one was changed in $remote_name and now conflicts," \
+			"make the same change in $saved/mesh.json, run $0 correct, and run start again"
 	remote api-resources --categories istio-io >/dev/null 2>&1 || true
 	gone=$(remote get istio-io --all-namespaces --selector quorate.io/standby --output json |
 		jq --slurpfile wanted "$saved/mesh.json" '
@@ -168,7 +202,9 @@ load_objects() {
 start() {
 	local identity
 	check_ready
-	check_unedited
+	! is_edited ||
+		fail "the files in $saved were edited; to keep those changes, run $0 correct," \
+			"or to set them aside, run $0 fetch; then run start again"
 	fetch
 	identity=$(jq -r --arg name "$remote_name" '
 		((.istiodRemote.injectionPath // .istiodRemote.injectionURL // "") |
@@ -186,11 +222,10 @@ start() {
 	echo "The standby istiod runs in $remote_name. Proxies there see only its services until you stop it."
 }
 
-# A rule that only the remote has would be lost.  After a rebuild, the local files have the new address.
+# A rule that only the remote has would be lost.  After a rebuild, the edited files have the new address.
 stop() {
 	local ours theirs
 	check_ready
-	[ -f "$saved/istiod-remote.json" ] || fetch
 	primary rollout status deployment/istiod
 	ours=$(rules remote)
 	theirs=$(rules primary)
@@ -199,6 +234,7 @@ stop() {
 		($ours | denied) - ($theirs | denied) == []' >/dev/null ||
 		fail "$primary_name lacks deny rules that $remote_name enforces, so nothing was changed;" \
 			"see quorate status and quorate blocked"
+	if is_edited; then store_edits; else fetch; fi
 	free_endpoints
 	upgrade_istio istiod istio-control/istio-discovery --values "$saved/istiod-remote.json"
 	remote wait --timeout=5m --for=delete pod --selector app=istiod

@@ -73,6 +73,9 @@ rm "$T/reader/saved"
 expect 0 "doctor finds nothing, and the standby's files are saved" 'matches quorate.yaml' typed 'checks the mesh'
 must "the backup job is started" typed first-backup
 check "they have the primary's policies" grep PeerAuthentication "$T/reader/saved/remote/mesh.json"
+echo '{"mine": 1}' >"$T/reader/saved/remote/istiod-remote.json"
+expect 0 "a run that replaces an edited file says where the copy is" 'a copy is in .*saved/remote/edited-' apply
+check "which has the edit" grep mine "$T"/reader/saved/remote/edited-*/istiod-remote.json
 expect 0 "a dry run finds no drift" 'matches quorate.yaml' apply --dry-run
 check "the repository has no private key" no_match -rl 'PRIVATE KEY' "$T/reader"/{quorate.yaml,keys,pki,rendered,saved}
 must "carol revokes the remote's workload alone" as carol typed 'quorate revoke'

@@ -21,6 +21,18 @@ network_new
 peers_need
 world_new
 
+# Adds the record that Helm writes before it changes anything.
+upgrade_is_left_pending() {
+	in_remote get secret --selector owner=helm,name=istiod,status=deployed -o json | holds '.items[0]' >"$T/release" &&
+		holds '.data.release | @base64d' <"$T/release" | base64 -d | gzip -d |
+		jq -c '.version += 1 | .info.status = "pending-upgrade"' | gzip | base64 -w0 >"$T/pending" &&
+		jq --rawfile release "$T/pending" '(.metadata.labels.version | tonumber + 1 | tostring) as $version |
+			{apiVersion, kind, type, stringData: {release: $release}, metadata: {
+				name: "sh.helm.release.v1.istiod.v\($version)",
+				labels: (.metadata.labels + {version: $version, status: "pending-upgrade"})}}' "$T/release" |
+		in_remote create -f -
+}
+
 prepared_mesh_new
 must "the engineer denies cart by hand" runbook quorate-deny-manual
 check "till refuses it" wait_for 30 denied cart
@@ -37,6 +49,9 @@ must "a new pod is injected" remote_workload remote box "$NET.122"
 check "its sidecar is ready" wait_for 60 pod_ready remote shop/box
 check "it reaches till" wait_for 30 ask remote "$NET.122"
 node_kill box
+must "Helm is killed during an upgrade" upgrade_is_left_pending
+expect 1 "the script says how to go on" 'delete secret --selector' on_call 'standby.sh start'
+check "which works" reader_runs "$(grep -o 'kubectl .* delete secret .*' "$T/said")"
 check "the start can be repeated" on_call 'standby.sh start'
 check "the saved files are as they were" grep caAddress "$T/reader/saved/remote/istiod-primary.json"
 
@@ -46,6 +61,8 @@ pod_start istiod-primary primary istio-system/istiod-0 "$NET.111"
 must "so does its istiod, which validates deny rules" wait_for 120 curl -sS --fail --max-time 2 "http://$NET.111:8080/ready"
 expect 1 "the remote does not return while the primary lacks the rule" 'primary lacks deny rules' on_call 'standby.sh stop'
 pod_start primary primary quorate-system/quorate-0 "$NET.101"
+must "a colleague fetched the files when istiod had another address" \
+	sed -i "s/$NET.111/$NET.119/" "$T/reader/saved/remote/"{istiod-remote.json,.unedited}
 primary_takes_over cart
 check "a CRL now lists the stolen key" wait_for 30 fails_with 'certificate revoked' served cart
 expect 0 "the audit trail names the engineer" 'carol.*shop/cart' q audit --since 24h

@@ -22,7 +22,7 @@ world_new
 # A command in the runbook's text.
 inline() { # its last word
 	local command
-	command=$(grep -oP "\`\K(quorate|rendered/)[^\`]* $1(?=\`)" "$THEFT_RUNBOOK") && reader_runs "$command"
+	command=$(grep -m1 -oP "\`\K(quorate|rendered/)[^\`]* $1(?=\`)" "$THEFT_RUNBOOK") && reader_runs "$command"
 }
 token_kept() {
 	kubectl --context primary --namespace istio-system get secret istio-remote-secret-remote -o json |
@@ -120,13 +120,24 @@ must "the engineer deletes a policy from the saved files" policy_is_deleted nobo
 expect 1 "a start does not discard that change" 'were edited.*standby.sh correct' on_call 'standby.sh start'
 must "a file is mistyped" eval 'cp "$saved_files/mesh.json" "$T" && echo "{" >>"$saved_files/mesh.json"'
 expect 1 "it is not stored" 'the Secret is unchanged' inline correct
+: >"$saved_files/mesh.json"
+expect 1 "nor is an empty file" 'the Secret is unchanged' inline correct
 cp "$T/mesh.json" "$saved_files"
-must "the correction is stored" inline correct
+echo '{"apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy",
+	"metadata": {"name": "restored", "namespace": "bank"}}' >>"$saved_files/mesh.json"
+must "the correction is stored, with a policy that the thief had deleted" inline correct
 must "a colleague edits files from before that" eval 'cp -a "$T/fetched/." "$saved_files" && policy_is_deleted no-guest'
 expect 1 "which cannot undo the correction" 'the Secret has other files' inline correct
+cp "$saved_files/mesh.json" "$T/edited.json"
+expect 0 "a fetch says where those edits are" 'saved/remote/edited-' inline fetch
+check "and has kept them" cmp "$T/edited.json" "$saved_files"/edited-*/mesh.json
+expect 0 "without edits, nothing is reported as saved" 'already has these files' inline correct
 must "another machine has no files" rm -r "$saved_files"
 must "and starts the standby again" on_call 'standby.sh start'
-same "which deletes that policy, and no other" 'no-guest quorate-deny' "$(loaded_policies)"
+same "which makes both changes, and no other" 'no-guest quorate-deny restored' "$(loaded_policies)"
+must "someone changes a policy in the remote" kubectl --context remote --namespace shop patch authorizationpolicy no-guest \
+	--type json --patch '[{"op": "add", "path": "/spec/rules/0/to", "value": [{"operation": {"notPorts": ["1"]}}]}]'
+expect 1 "a start does not undo that, and says what to do" 'make the same change' on_call 'standby.sh start'
 
 must "the thief serves with a key that the primary certified" key_serves safe 1
 must "and the remote with one of its own" key_serves own 2
@@ -156,6 +167,8 @@ mv "$T/safe" "$T/stolen"
 for who in safe guest; do must "the new primary certifies $who" key_from primary $who; done
 primary_istiod_new "$NET.114"
 primary_takes_over bag
+must "a colleague fetches the files" eval 'rm -r "$saved_files" && inline fetch'
+check "they have the new address" grep -F "$NET.114" "$saved_files/istiod-remote.json"
 check "till still refuses the stolen node's keys" fails_with 'certificate revoked' served stolen
 check "and the remote its token" fails_with 'Unauthorized|must be logged in' reads_seal_key
 

@@ -7,8 +7,8 @@
 #include "cli/term/shell_word.h"
 
 #define SCRIPT "standby/standby.sh"
+#define COPIED "Kept a copy of your edited files in "
 
-/* said: may be NULL. */
 static enum code run_script(struct install *in, const struct site *s,
     const char *script, const char *verb, struct buf *said, struct err *e)
 {
@@ -22,6 +22,20 @@ static enum code run_script(struct install *in, const struct site *s,
 	    &p, (const char *const[]){"bash", "--", script, verb, NULL}, e);
 	kubectl_process_free(&p);
 	return rc;
+}
+
+/* The script makes a copy of edited files before it replaces them. */
+static void report_copy(
+    struct install *in, const struct site *s, struct span said)
+{
+	struct span line;
+
+	while (span_line(&said, &line))
+		if (span_skip(&line, COPIED))
+			(void)install_do(in,
+			    "%s: replace the standby's files that you edited; "
+			    "a copy is in %.*s",
+			    s->n->name, SPAN_ARG(line));
 }
 
 /* It runs only a script that is this command's own. */
@@ -46,9 +60,11 @@ static enum code save(
 		    s->n->name);
 	if (in->dry)
 		return E_OK;
-	rc = run_script(in, s, script, current ? "fetch" : "save", NULL, e);
+	rc = run_script(in, s, script, current ? "fetch" : "save", &said, e);
 	if (rc != E_OK && !current)
 		install_not_done(in);
+	report_copy(in, s, buf_span(&said));
+	buf_free(&said);
 	return rc;
 }
 
