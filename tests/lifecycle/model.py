@@ -109,6 +109,7 @@ class Certificate:
     logged: bool = False
     covered_by: list = field(default_factory=list)
     perhaps_by: list = field(default_factory=list)  # the manual allows either outcome
+    ahead_s: float = 0  # by how much its node's clock was ahead
     cut_off: bool = False  # an operator accepted that, with --force
     refused_by: set = field(default_factory=set)  # nodes that have published its revocation
     refused_by_log: set = field(default_factory=set)  # those of them that had a quorum then
@@ -164,6 +165,12 @@ class Federation:
     profile: str
     served: frozenset  # the partner's roots
     agreed: frozenset = frozenset()  # those that it served when there was last a quorum
+
+
+def dated_later(c, r):
+    """docs/runbooks/clock-skew.md: a selection that misses a node goes by that node's dates."""
+    by_dates = r.kind == "selection" and not c.logged and c.node not in r.held_by
+    return by_dates and c.ahead_s > 0 and c.time + c.ahead_s > r.time
 
 
 class Model:
@@ -335,7 +342,7 @@ class Model:
         self.deny_rules |= {r.deny_rule} - {None}
         for c in self.certificates:
             if c.leaf.not_after > self.now() and r.covers(c):
-                c.covered_by.append(r)
+                (c.perhaps_by if dated_later(c, r) else c.covered_by).append(r)
         self.replicate()
 
     def knows(self, node, c):

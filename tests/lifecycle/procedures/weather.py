@@ -146,12 +146,12 @@ def step_clock(w, node, span):
     w.note(f"the clock of {node} is {span} off")
     n.clock_stepped_offline |= n.before_1_2 and n not in m.quorum()
     w.installation.set_clock(n, m.ahead_s + seconds(span))
-    w.eventually(notices_clock, n, time.monotonic())
+    w.eventually(notices_clock, n, time.monotonic(), seconds(span))
     w.note(f"the clock of {node} is right again")
     w.installation.set_clock(n, m.ahead_s)
 
 
-def notices_clock(w, node, since):
+def notices_clock(w, node, since, ahead_s):
     ready = w.http(node, 9090, "/readyz")
     free = [x for x in WORKLOADS if not w.model.may_block(node, x)]
     if "clock" in ready.text or node.witness or not free:
@@ -164,4 +164,5 @@ def notices_clock(w, node, since):
     except Refused as refusal:
         yield Violation("L5", f"{node.name} is ready with a wrong clock: {refusal}", node)
     else:
+        c.ahead_s = ahead_s
         w.eventually(verifies_now, c)
