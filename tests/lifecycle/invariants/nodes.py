@@ -58,6 +58,10 @@ def unfinished(model, node, status):
         left_s = datetime.fromisoformat(until).timestamp() - model.now() if until else 0
         if left_s < model.window_s - 2 * HOUR:
             yield "it has not renewed its offline window"
+    elif (own := members.get(node.name, {})).get("may_issue_until"):
+        # The log counts a window that was turned off until the node's next CRL.
+        if model.now() - datetime.fromisoformat(own["complete_until"]).timestamp() > 2 * HOUR:
+            yield "it has signed no CRL since its offline window was turned off"
 
 
 def at_rest(w):
