@@ -3,10 +3,14 @@
 #
 # Their namespaces come first, by name only.  Apply the output with --server-side
 # and a field manager of its own, so that existing namespaces keep their labels.
+
+# Each node writes its own deny rules.  They are left out, except with `--argjson all true`.
+def is_written_by_node:
+  (.metadata.name | test("-deny(-waypoints)?$")) and
+  any(.spec.rules[]?.from[]?.source.principals[]?; endswith("/ns/-/sa/-"));
 [
   .items[]
-  # Each node writes its own deny rules, which always have this placeholder.
-  | select(any(.spec.rules[]?.from[]?.source.principals[]?; endswith("/ns/-/sa/-")) | not)
+  | select($ARGS.named.all or (is_written_by_node | not))
   | {apiVersion, kind, spec: (.spec // {}), metadata: (.metadata | {
       name, namespace,
       labels: (.labels + {"quorate.io/standby": "copy"}),

@@ -73,10 +73,13 @@ check_ready() {
 
 # Sets `all` to the files as they are now, and `had` to the saved ones.
 collect() {
-	local runs objects of_primary of_remote
+	local runs begun objects of_primary of_remote
 	runs=$(remote get deployment istiod --ignore-not-found --output name)
 	[ -z "$runs" ] || fail "the standby runs, so the saved files stay as they are"
 	need_release
+	# After a failed start, Helm has the primary's values for the remote's istiod.
+	begun=$(helm get values quorate --kube-context "$remote_context" --namespace quorate-system --output json | jq .istiod)
+	[ "$begun" != true ] || fail "the standby was partly started, so the saved files stay as they are; run $0 stop first"
 	of_primary=$(values "$primary_context")
 	of_remote=$(values "$remote_context")
 	# kubectl expands a category from its cache, which may be older than Istio's CRDs.
@@ -155,20 +158,26 @@ correct() {
 	echo "If the standby runs, load the files with: $0 start"
 }
 # A shell that writes to the file that it reads leaves it empty.
-are_complete() { # all-files
-	{ local_files && echo "${1:-null}"; } | jq -es '
-		(.[1].mesh == [] or .[0].mesh != []) and (.[0] |
-			all(.["istiod-primary", "istiod-remote"]; length == 1) and
-			all(.mesh[]; .apiVersion and .kind and .metadata.name and (.kind == "Namespace" or .metadata.namespace)))' >/dev/null
+check_edits() { # all-files
+	local name count
+	for name in istiod-primary istiod-remote; do
+		jq -es 'length == 1' "$saved/$name.json" >/dev/null ||
+			fail "$saved/$name.json is empty or not JSON, so the Secret is unchanged"
+	done
+	count=$(jq '.mesh | length' <<<"${1:-null}")
+	jq -es --argjson count "$count" '(length > 0 or $count == 0) and
+		all(.apiVersion and .kind and .metadata.name and (.kind == "Namespace" or .metadata.namespace))' \
+		"$saved/mesh.json" >/dev/null ||
+		fail "$saved/mesh.json is empty or not JSON, or has an object without a kind, name or namespace," \
+			"so the Secret is unchanged"
 }
 store_edits() {
 	local all had
 	had=$(stored | jq -cS .)
-	are_complete "$had" ||
-		fail "a file in $saved is empty or not JSON, or has an object without a kind, name or namespace," \
-			"so the Secret is unchanged"
+	check_edits "$had"
 	# An object that was added by hand needs the label by which start and stop delete it.
-	jq -s '{items: map(select(.kind != "Namespace"))}' "$saved/mesh.json" | jq -S -f "$here/standby.jq" >"$saved/mesh.new"
+	jq -s '{items: map(select(.kind != "Namespace"))}' "$saved/mesh.json" |
+		jq -S --argjson all true -f "$here/standby.jq" >"$saved/mesh.new"
 	mv "$saved/mesh.new" "$saved/mesh.json"
 	all=$(local_files)
 	if [ "$had" = "$all" ]; then
@@ -222,19 +231,20 @@ start() {
 	echo "The standby istiod runs in $remote_name. Proxies there see only its services until you stop it."
 }
 
-# A rule that only the remote has would be lost.  After a rebuild, the edited files have the new address.
+# After a rebuild, the edited files have the new address.  They are stored first, because a colleague
+# may repeat a refused stop.  A deny rule that only the remote has would be lost.
 stop() {
 	local ours theirs
 	check_ready
+	if is_edited; then store_edits; else fetch; fi
 	primary rollout status deployment/istiod
 	ours=$(rules remote)
 	theirs=$(rules primary)
-	jq -n -e --argjson ours "${ours:-null}" --argjson theirs "${theirs:-null}" '
+	printf '%s\n' "${ours:-null}" "${theirs:-null}" | jq -es '
 		def denied: [.rules[]?.from[]?.source.principals[]? | select(endswith("/ns/-/sa/-") | not)];
-		($ours | denied) - ($theirs | denied) == []' >/dev/null ||
-		fail "$primary_name lacks deny rules that $remote_name enforces, so nothing was changed;" \
+		(.[0] | denied) - (.[1] | denied) == []' >/dev/null ||
+		fail "$primary_name lacks deny rules that $remote_name enforces, so the standby still runs;" \
 			"see quorate status and quorate blocked"
-	if is_edited; then store_edits; else fetch; fi
 	free_endpoints
 	upgrade_istio istiod istio-control/istio-discovery --values "$saved/istiod-remote.json"
 	remote wait --timeout=5m --for=delete pod --selector app=istiod

@@ -33,6 +33,19 @@ upgrade_is_left_pending() {
 		in_remote create -f -
 }
 
+# As long as 2,000 rules, which is more than one argument of a program can hold.
+deny_policies_are_long() {
+	cat >>"$T/stand-ins" <<'END'
+eval "short_$(declare -f kubectl)"
+kubectl() {
+	short_kubectl "$@" || return
+	[[ $* != *'quorate-deny '*'jsonpath={.spec}' ]] || printf '%140000s' ''
+}
+END
+}
+standby() { reader_runs "rendered/remote/standby/standby.sh $1"; }
+remote_values=$T/reader/saved/remote/istiod-remote.json
+
 prepared_mesh_new
 must "the engineer denies cart by hand" runbook quorate-deny-manual
 check "till refuses it" wait_for 30 denied cart
@@ -59,7 +72,15 @@ kube_start primary
 must "the primary's API server returns" wait_for 120 k primary GET /readyz
 pod_start istiod-primary primary istio-system/istiod-0 "$NET.111"
 must "so does its istiod, which validates deny rules" wait_for 120 curl -sS --fail --max-time 2 "http://$NET.111:8080/ready"
+must "a start has failed before Helm created the Deployment" eval 'in_remote get deployment istiod --output json |
+	jq "del(.metadata.resourceVersion, .metadata.uid)" >"$T/deployment" && in_remote delete deployment istiod'
+expect 1 "the standby's values are not saved as the remote's" 'partly started' standby save
+must "the Deployment is there" in_remote create -f "$T/deployment"
+must "the engineer edits the remote's values" sed -i '1a "revisionTags": [],' "$remote_values"
 expect 1 "the remote does not return while the primary lacks the rule" 'primary lacks deny rules' on_call 'standby.sh stop'
+must "a colleague takes over" eval 'rm -r "$T/reader/saved" && standby fetch'
+check "and has that edit" grep revisionTags "$remote_values"
+deny_policies_are_long
 pod_start primary primary quorate-system/quorate-0 "$NET.101"
 must "a colleague fetched the files when istiod had another address" \
 	sed -i "s/$NET.111/$NET.119/" "$T/reader/saved/remote/"{istiod-remote.json,.unedited}

@@ -119,12 +119,13 @@ cp -a "$saved_files" "$T/fetched"
 must "the engineer deletes a policy from the saved files" policy_is_deleted nobody
 expect 1 "a start does not discard that change" 'were edited.*standby.sh correct' on_call 'standby.sh start'
 must "a file is mistyped" eval 'cp "$saved_files/mesh.json" "$T" && echo "{" >>"$saved_files/mesh.json"'
-expect 1 "it is not stored" 'the Secret is unchanged' inline correct
+expect 1 "it is not stored" 'mesh.json is .*the Secret is unchanged' inline correct
 : >"$saved_files/mesh.json"
 expect 1 "nor is an empty file" 'the Secret is unchanged' inline correct
 cp "$T/mesh.json" "$saved_files"
-echo '{"apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy",
-	"metadata": {"name": "restored", "namespace": "bank"}}' >>"$saved_files/mesh.json"
+# Its author has started from a copy of quorate-deny.
+echo '{"apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy", "metadata": {"name": "restored", "namespace": "bank"},
+	"spec": {"action": "DENY", "rules": [{"from": [{"source": {"principals": ["corp.example/ns/-/sa/-"]}}]}]}}' >>"$saved_files/mesh.json"
 must "the correction is stored, with a policy that the thief had deleted" inline correct
 must "a colleague edits files from before that" eval 'cp -a "$T/fetched/." "$saved_files" && policy_is_deleted no-guest'
 expect 1 "which cannot undo the correction" 'the Secret has other files' inline correct
