@@ -6,8 +6,8 @@
 
 # Each node writes its own deny rules.  They are left out, except with `--argjson all true`.
 def is_written_by_node:
-  (.metadata.name | test("-deny(-waypoints)?$")) and
-  any(.spec.rules[]?.from[]?.source.principals[]?; endswith("/ns/-/sa/-"));
+  .kind == "AuthorizationPolicy" and .metadata.namespace == "istio-system" and
+  (.metadata.name | IN("quorate-deny", "quorate-deny-waypoints"));
 [
   .items[]
   | select($ARGS.named.all or (is_written_by_node | not))

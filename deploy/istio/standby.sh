@@ -235,8 +235,8 @@ start() {
 # may repeat a refused stop.  A deny rule that only the remote has would be lost.
 stop() {
 	local ours theirs
-	check_ready
 	if is_edited; then store_edits; else fetch; fi
+	check_ready
 	primary rollout status deployment/istiod
 	ours=$(rules remote)
 	theirs=$(rules primary)
@@ -244,7 +244,7 @@ stop() {
 		def denied: [.rules[]?.from[]?.source.principals[]? | select(endswith("/ns/-/sa/-") | not)];
 		(.[0] | denied) - (.[1] | denied) == []' >/dev/null ||
 		fail "$primary_name lacks deny rules that $remote_name enforces, so the standby still runs;" \
-			"see quorate status and quorate blocked"
+			"$primary_name writes them when quorate status shows a quorum and quorate.yaml has deny-rules: yes"
 	free_endpoints
 	upgrade_istio istiod istio-control/istio-discovery --values "$saved/istiod-remote.json"
 	remote wait --timeout=5m --for=delete pod --selector app=istiod

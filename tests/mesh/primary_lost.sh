@@ -43,10 +43,21 @@ kubectl() {
 }
 END
 }
+deny_policy_is_copied() { # namespace name
+	kubectl --context primary --namespace istio-system get authorizationpolicy quorate-deny --output json |
+		jq --arg namespace "$1" --arg name "$2" '{apiVersion, kind, spec, metadata: {$namespace, $name}}' |
+		kubectl --context primary create -f -
+}
+saved_deny_policies() {
+	jq -r '.metadata | select(.name | endswith("-deny")) | "\(.namespace)/\(.name)"' "$T/reader/saved/remote/mesh.json"
+}
 standby() { reader_runs "rendered/remote/standby/standby.sh $1"; }
 remote_values=$T/reader/saved/remote/istiod-remote.json
 
 prepared_mesh_new
+must "a team starts its own policy from a copy of the node's" deny_policy_is_copied istio-system team-deny
+must "the files are saved" standby save
+same "they have the team's policy, and not the node's" istio-system/team-deny "$(saved_deny_policies)"
 must "the engineer denies cart by hand" runbook quorate-deny-manual
 check "till refuses it" wait_for 30 denied cart
 check "and no other" served safe
@@ -77,9 +88,10 @@ must "a start has failed before Helm created the Deployment" eval 'in_remote get
 expect 1 "the standby's values are not saved as the remote's" 'partly started' standby save
 must "the Deployment is there" in_remote create -f "$T/deployment"
 must "the engineer edits the remote's values" sed -i '1a "revisionTags": [],' "$remote_values"
-expect 1 "the remote does not return while the primary lacks the rule" 'primary lacks deny rules' on_call 'standby.sh stop'
+expect 1 "a stop needs Istio's charts" 'set ISTIO_HOME' reader_runs 'ISTIO_HOME= rendered/remote/standby/standby.sh stop'
 must "a colleague takes over" eval 'rm -r "$T/reader/saved" && standby fetch'
 check "and has that edit" grep revisionTags "$remote_values"
+expect 1 "the remote does not return while the primary lacks the rule" 'primary lacks deny rules.*deny-rules: yes' on_call 'standby.sh stop'
 deny_policies_are_long
 pod_start primary primary quorate-system/quorate-0 "$NET.101"
 must "a colleague fetched the files when istiod had another address" \
