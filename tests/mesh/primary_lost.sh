@@ -88,7 +88,9 @@ must "a start has failed before Helm created the Deployment" eval 'in_remote get
 expect 1 "the standby's values are not saved as the remote's" 'partly started' standby save
 must "the Deployment is there" in_remote create -f "$T/deployment"
 must "the engineer edits the remote's values" sed -i '1a "revisionTags": [],' "$remote_values"
-expect 1 "a stop needs Istio's charts" 'set ISTIO_HOME' reader_runs 'ISTIO_HOME= rendered/remote/standby/standby.sh stop'
+mv "$T/reader/istio-release" "$T"
+expect 1 "a stop needs Istio's charts" 'set ISTIO_HOME' standby stop
+mv "$T/istio-release" "$T/reader"
 must "a colleague takes over" eval 'rm -r "$T/reader/saved" && standby fetch'
 check "and has that edit" grep revisionTags "$remote_values"
 expect 1 "the remote does not return while the primary lacks the rule" 'primary lacks deny rules.*deny-rules: yes' on_call 'standby.sh stop'
