@@ -155,9 +155,8 @@ enum code front_set_tls(struct front *f, struct span chain_pem,
 	pthread_mutex_lock(&f->open_lock);
 	if (f->api_key == NULL) /* it is the same for life */
 		rc = pki_key_from_pem(key_pem, &f->api_key, e);
-	if (rc == E_OK && f->https == NULL)
-		rc = open_ports(f, e);
-	if (rc != E_OK)
+	if (rc == E_OK && !f->draining && f->https == NULL &&
+	    (rc = open_ports(f, e)) != E_OK)
 		close_ports(f, 0);
 	pthread_mutex_unlock(&f->open_lock);
 	return rc;
@@ -170,13 +169,24 @@ enum code front_set_endpoint_tls(struct front *f, enum front_profile profile,
 	    f->http, endpoint_protocols[profile], chain_pem, key_pem, e);
 }
 
-void front_stop(struct front *f, unsigned drain_ms)
+void front_drain(struct front *f, unsigned drain_ms)
 {
+	pthread_mutex_lock(&f->open_lock);
+	f->draining = true;
+	pthread_mutex_unlock(&f->open_lock);
 	close_ports(f, drain_ms);
 	if (f->metrics != NULL)
 		server_drain(f->metrics, 0);
 	server_stop(f->metrics);
+	f->metrics = NULL;
 	acme_free(f->acme);
+	f->acme = NULL;
+	http_stop_workers(f->http);
+}
+
+void front_stop(struct front *f, unsigned drain_ms)
+{
+	front_drain(f, drain_ms);
 	free(f->ocsp);
 	http_free(f->http);
 	joins_free(f->joins);

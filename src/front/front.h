@@ -455,12 +455,15 @@ enum code front_set_endpoint_tls(struct front *f, enum front_profile profile,
 /* Roots and CRLs, PEM, as of that index: who has subscribed gets them, unless
  * it has the same.  held is 0 unless some corporate CRL is newer than the
  * log's; then it grows with each newer one.  stores is from
- * sds_stores_render.  Any thread, before front_stop. */
+ * sds_stores_render.  Any thread, before front_drain. */
 enum code front_trust(struct front *f, struct span roots, struct span crls,
     struct span stores, uint64_t index, uint64_t held,
     struct err *e) MUST_CHECK;
 /* Two-step GOAWAY, at most drain_ms for requests under way, then the threads
- * end.  Frees f. */
+ * end.  Other threads may set certificates during and after it, but that opens
+ * no port. */
+void front_drain(struct front *f, unsigned drain_ms);
+/* Drains f, unless that is done, and frees it.  No other thread may use f. */
 void front_stop(struct front *f, unsigned drain_ms);
 
 #endif

@@ -556,13 +556,14 @@ static void *drain_main(void *arg)
 
 	kube_stop(n->kube);
 	publish_stop(n);
-	front_stop(n->front, DRAIN_MS);
+	front_drain(n->front, DRAIN_MS);
 	atomic_store(&n->drained, true);
 	inbox_wake(n);
 	return NULL;
 }
 
-/* Requests under way are still answered: so the loop goes on meanwhile. */
+/* Requests under way are still answered: so the loop goes on meanwhile.  It may
+ * give the front a new certificate, so only node_close frees the front. */
 static enum code drain(struct node *n, struct err *e)
 {
 	pthread_t thread;
@@ -580,7 +581,6 @@ static enum code drain(struct node *n, struct err *e)
 		inbox_run(n);
 	}
 	pthread_join(thread, NULL);
-	n->front = NULL;
 	return rc;
 }
 

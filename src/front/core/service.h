@@ -240,6 +240,7 @@ struct front {
 	struct front_ops ops;
 	struct http *http;
 	pthread_mutex_t open_lock; /* which gRPC threads there are, and trust */
+	bool draining;             /* under open_lock: no port opens again */
 	struct server *metrics, *https;
 	struct joins *joins;           /* the HTTPS thread's */
 	struct passes *passes;         /* likewise */

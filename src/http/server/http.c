@@ -125,12 +125,20 @@ enum code http_set_tls_of(struct http *h, const struct protocol *p,
 	return E_OK;
 }
 
-void http_free(struct http *h)
+void http_stop_workers(struct http *h)
 {
 	if (h == NULL)
 		return;
 	worker_stop(h->worker);
 	worker_stop(h->bulk);
+	h->worker = h->bulk = NULL;
+}
+
+void http_free(struct http *h)
+{
+	if (h == NULL)
+		return;
+	http_stop_workers(h);
 	for (int i = 0; i < TLS_NONE; i++)
 		SSL_CTX_free(h->tls[i]);
 	pthread_mutex_destroy(&h->tls_lock);

@@ -25,6 +25,9 @@ enum code http_new(
  * with TLS.  The gRPC port shows grpc_chain_pem.  Any thread. */
 enum code http_set_tls(struct http *h, struct span chain_pem,
     struct span grpc_chain_pem, struct span key_pem, struct err *e) MUST_CHECK;
+/* Finishes the work that waits, after the servers have stopped.  NULL is fine,
+ * and so is a second call. */
+void http_stop_workers(struct http *h);
 void http_free(struct http *h); /* after its threads; NULL is fine */
 
 /* A thread with its ports. */

@@ -44,7 +44,7 @@ bool publish_has_crls_everywhere(struct node *n);
 void publish_subscribed(void *ctx); /* of front_ops */
 /* Are Envoys sent roots and CRLs that no quorum has confirmed?  Any thread. */
 bool publish_is_provisional(struct node *n);
-/* Ends the thread, before front_stop.  Others may still ask how far it is. */
+/* Ends the thread, before front_drain.  Others may still ask how far it is. */
 void publish_stop(struct node *n);
 void publish_free(struct node *n);
 

@@ -668,3 +668,14 @@ TEST(nothing_but_metrics_before_there_is_a_certificate)
 	    &(struct call){.path = "/healthz", .get = true}, &r);
 	assert_int_equal(r.http, 200);
 }
+
+TEST(a_certificate_opens_no_port_after_the_drain)
+{
+	harness_stop(&h);
+	assert_int_equal(harness_start(&h, true), 0);
+	front_drain(h.front, 0);
+	MUST(front_set_tls(h.front, buf_span(&h.server_cert),
+	    buf_span(&h.server_cert), buf_span(&h.server_key), &err));
+	assert_int_equal(raw_connect(&h, GRPC_PORT), -1);
+	assert_int_equal(raw_connect(&h, HTTPS_PORT), -1);
+}
