@@ -168,6 +168,14 @@ static void take_signals(void)
 	sigaction(SIGPIPE, &ignore, NULL);
 }
 
+static void ignore_stop_signals(void)
+{
+	struct sigaction ignore = {.sa_handler = SIG_IGN};
+
+	sigaction(SIGTERM, &ignore, NULL);
+	sigaction(SIGINT, &ignore, NULL);
+}
+
 /* As many connections as the system allows: 1,024 descriptors, the usual soft
  * limit, is what one client can take up. */
 static void raise_files(void)
@@ -240,6 +248,7 @@ int main(int argc, char **argv)
 		/* After a failed write nothing more may be promised. */
 		_Exit(EXIT_FAILURE);
 	}
+	ignore_stop_signals(); /* their handler uses the node */
 	node_close(running);
 	return EXIT_SUCCESS;
 }

@@ -348,7 +348,7 @@ void node_close(struct node *n)
 	remotes_stop(n);
 	publish_stop(n);
 	if (n->front != NULL)
-		front_stop(n->front, 0);
+		front_drain(n->front, 0);
 	indexer_stop(n);
 	search_index_free(n->search_index);
 	proposals_close(n); /* answers api_cert.c too */
@@ -360,6 +360,9 @@ void node_close(struct node *n)
 	publish_free(n);
 	kube_free(n->kube);
 	remotes_free(n);
+	/* Only now, because the answers that came above may use it. */
+	if (n->front != NULL)
+		front_stop(n->front, 0);
 	deny_close(n);
 	recent_changes_free(&n->recent_changes);
 	token_keys_close(n);

@@ -3,7 +3,7 @@
  * shared.lock is held to put a task into the list or to take the whole list,
  * never while one runs.  Tasks run in the order they came.  Who calls and waits
  * (inbox_call) has no time limit: so the loop, or whoever stops it, runs the
- * inbox for as long as there is a front. */
+ * inbox until the front is drained. */
 #include <poll.h>
 #include <unistd.h>
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A node stops cleanly if it takes a new TLS certificate while its ports close.
+# A node stops cleanly, even if a new TLS certificate or another signal arrives at the last moment.
 # shellcheck disable=SC2317 # functions that check and expect call
 set -u
 # shellcheck source=tests/lib.sh
@@ -9,6 +9,17 @@ set -u
 world_new
 cd "$T" || exit 1
 export MALLOC_PERTURB_=165 # glibc overwrites what is freed
+must "a clock" clock_make
+must "a way to delay an answer" preload_make late_answer
+
+ends_cleanly() { # node
+	must "$1 ends" wait_for 15 node_gone "$1"
+	wait "${PID[$1]}"
+	same "with exit status 0" 0 $?
+	unset "PID[$1]"
+}
+
+# ---- The certificate of a bundle endpoint, from files ----
 
 # The node loop reads the key once a second.  With a pipe in the key's place, the loop waits
 # there until NAME.go exists.  NAME.reads tells that it has arrived.
@@ -40,9 +51,35 @@ must "it waits for the renewed key while the node stops" wait_for 20 test -e sec
 must "the last port closes meanwhile" wait_for 20 not port_open "${ADDR[east]}" 9090
 rm web-east/tls.key
 touch second.go
-must "the node ends" wait_for 15 node_gone east
-wait "${PID[east]}"
-same "with exit status 0" 0 $?
-unset 'PID[east]'
+ends_cleanly east
 same "after it took the renewed certificate" 2 "$(endpoint_certificates)"
+exec 7>&-
+
+# ---- A witness node's API certificate, from another node ----
+
+cp new/tls.key web-east
+node_start east
+must "east starts again" node_wait east
+must "west joins" node_join west
+must "and a witness node" node_join south --witness
+must "which is stopped" node_stop south
+must "with its certificate" cp south/node/api.pem api-before.pem
+touch south/node/late
+LATE_FILE=$T/south/node/late LD_PRELOAD="$B/tests/late_answer.so ${LD_PRELOAD-}" node_start south
+must "and starts again" node_wait south
+clock_set $((4 * 86400))
+must "it receives its next certificate" wait_for 60 test -s south/node/late
+rm -f south/node/state.summary # the loop writes it last
+kill -INT "${PID[south]}"
+must "but stops before it uses that" wait_for 20 not port_open "${ADDR[south]}" 9090
+must "and its loop ends" wait_for 20 test -e south/node/state.summary
+rm south/node/late
+ends_cleanly south
+check "after it saved the certificate" not cmp -s api-before.pem south/node/api.pem
+
+# ---- Further signals ----
+
+end=$((SECONDS + 15))
+while [ "$SECONDS" -lt "$end" ] && kill -TERM "${PID[west]}" 2>/dev/null; do :; done
+ends_cleanly west
 finish
