@@ -8,7 +8,7 @@ from .violation import Violation
 ROOT_KEY = ["--passphrase-file", "passphrase"]
 # An election can come at any time on a loaded machine, and these messages say to try again.
 AGAIN = re.compile(
-    r"no leader|no quorum|outcome unknown|not freshly signed|try again(?! in \d{3})"
+    r"no leader|no quorum|outcome unknown|not freshly signed|(?<!will )try again(?! in \d{3})"
     r"|leadership|is catching up|too many (marks|tree head requests)"
 )
 
@@ -82,6 +82,7 @@ def change(
     before = trust_state(w) if refusal else None
     result = attempt(w, *words, *who)
     request = request_in(result)
+    lacks_issuers = w.model.level < 8 and "too large to include the issuers" in result.err
     if request and w.model.signatures > 1:
         # docs/how-to/upgrade.md: below level 8 a request holds 16 changes.
         in_parts = w.model.level < 8 and "cannot hold all" in result.err
@@ -98,6 +99,8 @@ def change(
         return None
     if result.status not in allow:
         raise failed(words, result)
+    if lacks_issuers:  # docs/how-to/rotate-issuers.md: they go into the next request
+        change(w, "root", "sign-crl", *ROOT_KEY)
     return result
 
 
