@@ -26,6 +26,20 @@ workloads_restart() {
 	for c in primary remote; do must "the $c's workload restarts" restarts $c shop "${APP[$c]}"; done
 }
 
+# istiod knows every proxy, as `istioctl proxy-status` would show.  One that dials the old
+# istiod as it stops gets no answer, and waits 20 s before it backs off and dials again.
+proxies_connected() {
+	local c
+	istios primary exec deployment/istiod -- pilot-discovery request GET /debug/syncz |
+		holds '.[].proxy' >"$T/connected" || return
+	for c in primary remote; do
+		k "$c" GET /api/v1/pods | holds '.items[] | select(.metadata.deletionTimestamp == null)
+			| select(any(.spec | .containers[], .initContainers[]?; .name == "istio-proxy"))
+			| .metadata | .name + "." + .namespace' || return
+	done >"$T/proxies"
+	no_match -vxFf "$T/connected" "$T/proxies"
+}
+
 quorate() {
 	[ "$1" != root ] || set -- "$@" --passphrase-file "$T/passphrase"
 	command quorate "$@"
@@ -65,6 +79,8 @@ two_nodes_new
 approved_step 3 "istiod's CA is imported without a corporate key"
 same "the tutorial's step 1 has settled every note but the one for step 7" "step 7 brings CRLs" "$(notes | cut -d, -f1)"
 step 4 "new pods ask quorate"
+must "istiod rolls out with quorate's address" istios primary rollout status --timeout=120s deployment/istiod
+must "the proxies reconnect to it" wait_for 120 proxies_connected
 step 5 "the workloads and gateways restart"
 approved_step 6 "istiod may have its name"
 step 6 "istiod's CA is turned off"
@@ -101,6 +117,7 @@ must "the additions to Istio are removed" uninstall revocation.yaml
 for c in primary remote; do must "the $c's gateway drops the CRLs" uninstall istio-eastwestgateway "s/primary/$c/"; done
 must "istiod's CA is turned on" uninstall ENABLE_CA_SERVER=true
 must "istiod rolls out" istios primary rollout status --timeout=120s deployment/istiod
+must "the proxies reconnect" wait_for 120 proxies_connected
 expect 0 "the page's query lists pods that use quorate" '^shop/till-' uninstall 'get pods'
 workloads_restart
 for c in primary remote; do must "the $c's gateway restarts" restarts $c istio-system istio-eastwestgateway; done
