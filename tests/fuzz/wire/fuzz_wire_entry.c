@@ -32,6 +32,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		    wire_entry_decode(buf_span(&bytes), &again, &mem2, NULL) !=
 			E_OK)
 			abort();
+		/* A field that is written with its default value needs its
+		 * level, and the encoder leaves it out. */
+		if (again.format > en.format)
+			abort();
+		again.format = en.format;
 		tell_entry(&heard, &again);
 		if (!span_eq(buf_span(&told), buf_span(&heard)))
 			abort();

@@ -586,5 +586,7 @@ void tell_entry(struct buf *b, const struct ca_entry *en)
 {
 	buf_printf(b, "%u %" PRIu64 " %" PRIu64 " %d\n", (unsigned)en->format,
 	    en->time_ms, en->proposer, (int)en->kind);
+	if (en->offline_ms != 0)
+		buf_printf(b, "received %" PRIu64 "\n", en->offline_ms);
 	entry(&(struct sample){.told = b}, (struct ca_entry *)(uintptr_t)en);
 }

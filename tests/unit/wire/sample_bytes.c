@@ -45,7 +45,10 @@ enum code sample_encode(
 	case CA_ADMIN: rc = sample_signed(&msg, &en->u.admin, e); break;
 	default: return wire_entry_encode(out, t, by, en, e);
 	}
-	if (rc == E_OK)
+	if (rc == E_OK && en->offline_ms != 0)
+		rc = wire_late_entry(
+		    out, t, by, buf_span(&msg), en->offline_ms, e);
+	else if (rc == E_OK)
 		rc = wire_signed_entry(out, en->kind, t, by, buf_span(&msg), e);
 	return rc != E_OK ? rc
 			  : wire_entry_confirm(
