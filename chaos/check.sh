@@ -20,7 +20,7 @@ fi
 echo "ok at least a third of the random plans mix versions"
 
 if out=$(chaos/run.sh -plan chaos/plans/mixed -seed 1 -patience 60s -plant -report /dev/null 2>&1) &&
-	grep -q '^versions: 1\.0\.0 and .* 1 accepted; level 9 ' <<<"$out" &&
+	grep -q '^versions: 1\.0\.0 and .* 1 accepted; level 10 ' <<<"$out" &&
 	grep -q ' rollback 0 ' <<<"$out" &&
 	[ "$(grep -c 'finalize is refused' <<<"$out")" = 2 ]; then
 	sed -n 's/^versions: /# &/p' <<<"$out"

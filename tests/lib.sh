@@ -16,7 +16,7 @@ B=$(cd "$ROOT" && realpath -m "${B:-build}")
 PATH=$B/bin:$PATH
 TRUST_DOMAIN=${TRUST_DOMAIN:-quorate.test}
 # shellcheck disable=SC2034 # for the scripts
-NEWEST_LEVEL=9 # the feature level of a new trust domain
+NEWEST_LEVEL=10 # the feature level of a new trust domain
 
 T=               # the world's folder: data directories, tokens, keys, logs
 NET=             # the first three numbers of its loopback addresses

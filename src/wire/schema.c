@@ -101,8 +101,18 @@ static const struct added level_8[] = {
     {NULL, 0},
 };
 
+static const struct added level_9[] = {
+    {MESSAGE(admin_command), FIELD(31) | FIELDS(33, 34)},
+    {MESSAGE(suspend), FIELDS(1, 2)},
+    {MESSAGE(restore), FIELDS(1, 4)},
+    {MESSAGE(policy), FIELD(20)},
+    {MESSAGE(revoke), FIELDS(9, 10)},
+    {NULL, 0},
+};
+
 /* From CA_LEVEL_1_0 on. */
-static const struct added *const released[] = {level_6, level_7, level_8};
+static const struct added *const released[] = {
+    level_6, level_7, level_8, level_9};
 #define RELEASED (sizeof(released) / sizeof(released[0]))
 
 static uint64_t fields_of(

@@ -5,13 +5,13 @@
 
 uint32_t ca_level_max(void)
 {
-	return CA_LEVEL_1_3 + 1;
+	return CA_LEVEL_1_4 + 1;
 }
 
 const char *ca_level_release(uint32_t level)
 {
 	static const char *const releases[] = {
-	    "1.0.0", "1.1.0", "1.2.0", "1.3.0", "9.0.0"};
+	    "1.0.0", "1.1.0", "1.2.0", "1.3.0", "1.4.0", "9.0.0"};
 
 	return level >= CA_LEVEL_1_0 && level <= ca_level_max()
 		   ? releases[level - CA_LEVEL_1_0]

@@ -7,6 +7,7 @@ static const char *const releases[] = {
     [CA_LEVEL_1_1] = "1.1.0",
     [CA_LEVEL_1_2] = "1.2.0",
     [CA_LEVEL_1_3] = "1.3.0",
+    [CA_LEVEL_1_4] = "1.4.0",
 };
 
 uint32_t ca_level_max(void)

@@ -13,6 +13,7 @@
 #define CA_LEVEL_1_1 7U
 #define CA_LEVEL_1_2 8U
 #define CA_LEVEL_1_3 9U
+#define CA_LEVEL_1_4 10U
 #define CA_LEVEL_LIMIT 255U /* the state keeps its level in one byte */
 #define CA_VERSION_MAX 31   /* bytes of a version, such as 1.1.0 */
 

@@ -6,7 +6,7 @@
 #define MEMBER(id, cluster, state, rest)                                       \
 	"{\"id\":" #id ",\"cluster\":\"" cluster "\",\"state\":\"" state       \
 	"\"," rest "}"
-#define UPGRADED "\"reachable\":true,\"version\":\"1.3.0\",\"level_max\":9"
+#define UPGRADED "\"reachable\":true,\"version\":\"1.4.0\",\"level_max\":10"
 #define OF_1_1 "\"reachable\":true,\"version\":\"1.1.0\",\"level_max\":7"
 #define STATUS(members) "{\"id\":1,\"level\":6,\"members\":[" members "]}"
 #define EAST MEMBER(1, "east", "voter", UPGRADED)
@@ -37,11 +37,11 @@ TEST(finalize_signs_the_level_and_the_release_that_it_needs)
 	assert_int_equal(s.exit, EXIT_DONE);
 	assert_int_equal(env->commands_n, 1);
 	assert_int_equal(env->commands[0].kind, CA_ADMIN_SET_LEVEL);
-	assert_int_equal(env->commands[0].u.set_level.level, 9);
-	assert_true(span_eq_str(env->commands[0].u.set_level.release, "1.3.0"));
+	assert_int_equal(env->commands[0].u.set_level.level, 10);
+	assert_true(span_eq_str(env->commands[0].u.set_level.release, "1.4.0"));
 }
 
-TEST(a_member_of_1_1_blocks_level_9_but_not_level_7)
+TEST(a_member_of_1_1_blocks_level_10_but_not_level_7)
 {
 	const struct ca_level *to;
 
@@ -62,7 +62,7 @@ TEST(finalize_posts_nothing_for_the_active_level_or_an_unknown_one)
 {
 	assert_int_equal(
 	    desk_run("upgrade finalize --level 6").exit, EXIT_DONE);
-	desk_expect("upgrade finalize --level 10", EXIT_USAGE, "from 6 to 9");
+	desk_expect("upgrade finalize --level 11", EXIT_USAGE, "from 6 to 10");
 	assert_false(desk_was_posted());
 }
 
