@@ -206,10 +206,11 @@ no_match() { # argument of grep...
 	exits 1 grep "$@"
 }
 
-# The command succeeds and prints something, but nothing like PATTERN.
+# The command succeeds and prints something, but nothing like PATTERN (extended regular
+# expression) on standard output or error.
 prints_no() { # pattern command...
 	local said
-	said=$("${@:2}") || { echo "exit status $?: $said"; return 1; }
+	said=$("${@:2}" 2>&1) || { echo "exit status $?: $said"; return 1; }
 	[ -n "$said" ] || { echo "nothing was printed"; return 1; }
 	no_match -E -- "$1" <<<"$said"
 }

@@ -77,7 +77,7 @@ same "so are the Service and the ServiceMonitor for metrics" 2 \
 
 # ---- Monitoring ----
 
-check "by default there are no alerts and no dashboard" prints_no 'PrometheusRule\|-dashboard' render
+check "by default there are no alerts and no dashboard" prints_no 'PrometheusRule|-dashboard' render
 check "and node.yaml has no log.format, which 1.0.0 would refuse" prints_no 'format' node_yaml
 expect 0 "log.format reaches node.yaml" 'format: json' node_yaml --set log.format=json
 refused "no other format does" 'log.format' log.format=xml

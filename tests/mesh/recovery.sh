@@ -190,7 +190,7 @@ must "the first request is submitted" q submit rejoin.pem
 must "the remote votes" wait_for 30 node_voter remote
 check "and issues" wait_for 20 issues remote till
 check "its volume still has the old journal" test -s "$(data remote).removed/node/journal.bin"
-check "a repeat does not stop the member" prints_no Stopping eval 'rejoins 2>&1'
+check "a repeat does not stop the member" prints_no Stopping rejoins
 must "a release of that name has another address" balancer_gives remote "$NET.199"
 expect 1 "it does not pass for the member" 'another address.*journal submit' rejoins
 must "the address is restored" balancer_gives remote "${ADDR[remote]}"

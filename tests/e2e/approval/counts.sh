@@ -10,7 +10,7 @@ cd "$T" || exit 1
 
 expect 0 "init warns if no administrator is spare" 'all 2 administrators must sign' domain_init east "${TWO[@]}"
 rm -r east admin bob
-check "but not with a third one" prints_no spare eval "domain_init east ${TWO[*]} --administrator carol=carol 2>&1"
+check "but not with a third one" prints_no spare domain_init east "${TWO[@]}" --administrator carol=carol
 node_start east
 must "the node is ready" node_wait east
 expect 1 "policy set warns too" 'all 3 administrators must sign' q policy set --admin-signatures 3

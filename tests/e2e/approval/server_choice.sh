@@ -45,7 +45,7 @@ node_start east
 check "the removed node comes back, and its CRLs carry a warning" \
 	wait_for 20 eval "q crl --server $(at east) 2>&1 | grep 'no quorum for'"
 check "status passes over it" answers stale '.quorum and .id != 1'
-check "crl needs no warning" prints_no warning eval 'q crl --identity crl 2>&1'
+check "crl needs no warning" prints_no warning q crl --identity crl
 q bundle --identity bundle >/dev/null
 for who in stale crl bundle; do lists $who "the directory $who drops it" west,south; done
 pin=$(openssl x509 -in admin/root.pem -outform der | sha256sum | cut -d' ' -f1)

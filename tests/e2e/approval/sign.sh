@@ -21,7 +21,7 @@ order=$(compgen -G 'order-*.pem')
 expect 1 "and cannot submit it alone" '1 of the 2 signatures' q submit "$order"
 expect 1 "nor sign twice" 'already has your signature' q sign "$order" --yes
 expect 0 "bob sees what it says" 'default lifetime 12h, maximum 12h' q sign "$order" "${bob[@]}"
-without_room() { (trap '' XFSZ && ulimit -f 0 && exits 1 "$@") | cat; }
+without_room() { (trap '' XFSZ && ulimit -f 0 && exits 1 "$@"); }
 check "a signature that cannot be saved is not reported" prints_no 'Signed by|2 of 2' without_room q sign "$order" --yes "${bob[@]}"
 expect 0 "and signs" 'Your signature was added' q sign "$order" --yes "${bob[@]}"
 expect 0 "then carol has it done" 'approval request was applied' q submit "$order" "${carol[@]}"

@@ -28,6 +28,7 @@ expect 1 "nor a missing file" 'exit status 2' no_match ALARM "$T/missing"
 
 check "prints_no takes output without the text" prints_no ALARM cat "$T/text"
 expect 1 "but not output with it" 'all is well' prints_no well cat "$T/text"
+expect 1 "nor with it on standard error" 'a warning' prints_no warning sh -c 'echo done; echo a warning >&2'
 expect 1 "nor a command that fails" 'exit status 1' prints_no ALARM cat "$T/text" "$T/missing"
 expect 1 "nor one that is silent" 'nothing was printed' prints_no ALARM true
 

@@ -27,5 +27,5 @@ check "a workload gets a certificate" wait_for 20 request "$T/w" "$(token east s
 check "which verifies" openssl verify -CAfile "$T/corp/root/cert.pem" -untrusted "$T/w/chain.pem" "$T/w/chain.pem"
 must "a certificate that lasts a little longer" corp_answer root mesh days=402
 check "uses up no issuer key for so little" prints_no 'also signed' \
-	eval "q root renew --chain '$T/mesh.pem' ${pass[*]} 2>&1"
+	q root renew --chain "$T/mesh.pem" "${pass[@]}"
 finish

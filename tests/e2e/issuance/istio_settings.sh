@@ -78,9 +78,9 @@ expect 0 "a wildcard that covers none of istiod's names warns" "Warning: .*none 
 	said profile set istiod --account istio-system/istiod --dns '*.example.com'
 expect 0 "so does a revision without its name" 'Warning: .*istiod-canary\.istio-system\.svc' \
 	said profile set istiod --account istio-system/istiod,istio-system/istiod-canary --dns istiod.istio-system.svc
-check "a wildcard for the namespace covers both" prints_no Warning said profile set istiod --dns '*.istio-system.svc'
+check "a wildcard for the namespace covers both" prints_no Warning q profile set istiod --dns '*.istio-system.svc'
 printf 'profiles:\n  istiod: {dns: "*.example.com"}\n' >istiod.yaml
 expect 0 "apply warns too" "Warning: .*none of istiod's names" said apply -f istiod.yaml --dry-run
 check "other profiles get no such warning" prints_no Warning \
-	said profile set cart --account shop/cart --dns '*.example.com'
+	q profile set cart --account shop/cart --dns '*.example.com'
 finish

@@ -40,7 +40,7 @@ expect 0 "beside another key it is skipped" 'Warning: .*ES512.*quorate upgrade f
 	q cluster set-jwks east --jwks both.jwks
 check "and only that other key is registered" algorithms_are '["RS256"]'
 must "the upgrade is finalized" q upgrade finalize
-check "then there is no warning" prints_no Warning eval 'q cluster set-jwks east --jwks both.jwks 2>&1'
+check "then there is no warning" prints_no Warning q cluster set-jwks east --jwks both.jwks
 check "and both keys are registered" algorithms_are '["ES512", "RS256"]'
 must "the log is saved" q snapshot save log.saved
 check "it verifies offline" q log verify --all log.saved --root admin/root.pem

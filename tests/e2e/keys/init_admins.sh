@@ -66,7 +66,7 @@ same "none of these left a directory" "" "$(find . -maxdepth 1 -name 'admin*' -o
 
 expect 0 "init warns about a root key in the operator directory" 'can add administrators alone' init "${two[@]}"
 start_over
-check "but not with one signature" prints_no 'administrators alone' eval 'init --administrator bob=bob 2>&1'
+check "but not with one signature" prints_no 'administrators alone' init --administrator bob=bob
 start_over
 
 # ---- Two signatures from the first entry ----------------------------------------
@@ -172,7 +172,7 @@ echo "directories.tokendir = $T/softhsm" >"$SOFTHSM2_CONF"
 echo 271828 >pin
 must "an HSM" softhsm2-util --init-token --free --label vault --pin 271828 --so-pin 12345678
 check "a root key in it causes no warning" prints_no 'administrators alone' \
-	eval 'init "${two[@]}" --root-key "pkcs11:token=vault;object=first" 2>&1'
+	init "${two[@]}" --root-key "pkcs11:token=vault;object=first"
 start_over
 check "its URI can be kept apart" init "${two[@]}" --root-key 'pkcs11:token=vault;object=root' --root-key-dir safe
 check "in root.key" grep '^pkcs11:' safe/root.key

@@ -52,7 +52,7 @@ same "the mesh gets the CRLs of the root and of two nodes only" 3 "$(crl_count e
 expect 0 "the issuer cannot sign the trust domain's SPIFFE IDs" "Excluded: +URI:$TRUST_DOMAIN" \
 	xargs -a <(openssl x509 -in "$T/a/issuer.pem" -noout -ext nameConstraints)
 check "by default it can sign for a gateway beside istiod, and for addresses" \
-	prints_no Envoy sh -c 'quorate profile set gateway --door vault --dns gateway.istio-system.svc --ip 127.0.0.0/8 --ttl-max 90d 2>&1'
+	prints_no Envoy q profile set gateway --door vault --dns gateway.istio-system.svc --ip 127.0.0.0/8 --ttl-max 90d
 expect 1 "but not for istiod" 'excluded: istiod.istio-system.svc' \
 	q profile set gateway --dns istiod.istio-system.svc
 must "that profile is removed" q profile remove gateway
