@@ -144,19 +144,22 @@ check "and leaves nothing running" wait_for 10 exits 1 pgrep -r R,S -F "$T/neste
 
 # shellcheck disable=SC2016 # make's variables
 printf '%s\n' 'test: ; @tests/run build quick' \
-	'test-all: ; @tests/run build $(LANE) $(if $(BUT),--but "$(BUT)" --until $(UNTIL))' >Makefile
+	'test-all: ; @tests/run build $(LANE) $(if $(BUT),--but "$(BUT)") $(if $(UNTIL),--until $(UNTIL))' >Makefile
 
 ci() { # minutes [command of the lane lint]
 	table 'lane quick |' 'q | 1 | | run echo ok it' 'lane lint |' "l | 1 | | run ${2:-echo ok it}" \
-		'lane sanitizers |' 's | 1 | | run echo ok it' 'lane other |' 'o | 1 | | run echo ok it' \
+		'lane sanitizers |' 's | 1 | | run echo ok it' 'lane other | cc' 'o | 1 | | run echo other >>ran; echo ok it' \
+		'lane pki |' 'p | 1 | | run sleep 1; echo pki >>ran; echo ok it' \
+		'lane cluster |' 'c | 1 | | run sleep 1; echo cluster >>ran; echo ok it' \
 		'lane releases |' 'pins | 1 | | run echo ok it' \
 		'need peers | | touch peers-built' 'lane mesh-full |' 'm | 1 | peers | run echo ok it'
 	env -u MAKEFLAGS -u SKIPS MINUTES="$1" .ci/run
 }
 
-expect 0 "CI runs each lane once, and adds up" '^5 passed, 0 failed, 0 skipped$' ci 10
+expect 0 "CI runs each lane once, and adds up" '^7 passed, 0 failed, 0 skipped$' ci 10
+same "pki and cluster come before a lane that recent commits touch" other "$(tail -n 1 ran)"
 check "it builds nothing for the lane mesh-full" test ! -e peers-built
 expect 0 "without time it still runs three, and the pins" '^4 passed, 0 failed, 0 skipped$' ci 0
-expect 0 "and names the other" '^left out: lane other$' ci 0
-expect 1 "a failure in an early step fails it" '^4 passed, 1 failed, 0 skipped$' ci 10 'echo not ok it'
+expect 0 "and names the others" '^left out: lane other$' ci 0
+expect 1 "a failure in an early step fails it" '^6 passed, 1 failed, 0 skipped$' ci 10 'echo not ok it'
 finish
