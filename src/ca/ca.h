@@ -335,7 +335,7 @@ bool ca_profile_gives_ip(const struct ca_view *v, const struct ca_profile *p,
     struct span ip, struct ca_result *out);
 /* Those that some profile uses. */
 uint32_t ca_doors(const struct ca_view *v);
-/* Does its word count of who came to one?  Not a witness's.  NULL is fine. */
+/* Is it a member that issues, suspended or not?  NULL is fine. */
 bool ca_node_has_doors(const struct ca_node *n);
 bool ca_cluster_has_issuing_node(const struct ca_view *v, struct span cluster);
 /* Do its token keys still count, or is the node gone that set them? */
@@ -498,6 +498,9 @@ enum code ca_replay_suppose_all(struct ca_replay *r,
 /* The same.  *changes: the trust configuration is different afterwards. */
 enum code ca_replay_effect(struct ca_replay *r, const struct ca_admin *c,
     bool *changes, struct err *e) MUST_CHECK;
+/* Commands are supposed while these nodes are suspended. */
+enum code ca_replay_suspend(struct ca_replay *r, const struct suspensions *all,
+    struct err *e) MUST_CHECK;
 /* Commands are supposed at this time, instead of the newest entry's. */
 void ca_replay_advance(struct ca_replay *r, uint64_t time_ms);
 struct ca_verdict {

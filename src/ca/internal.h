@@ -587,7 +587,7 @@ bool check_no_node(const struct ca_view *v, struct span dns, struct span ip,
 /* Does its profile allow all of a CA_PROFILE_DOOR? */
 bool door_check(
     const struct ca_view *v, const struct ca_issue *i, struct ca_result *out);
-/* Refuses unless ca_node_has_doors. */
+/* Refuses unless ca_node_serves. */
 bool door_check_node(
     const struct ca_view *v, uint64_t node, struct ca_result *out);
 /* Refuses unless i is the same again. */

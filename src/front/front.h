@@ -138,6 +138,8 @@ struct front_crl { /* the last good one of an issuer */
 	uint64_t this_s, next_s, entries;
 	uint64_t signed_index; /* who has published that has this CRL out */
 	bool due; /* there is something that it does not list yet */
+	bool suspended; /* its node is */
+	bool confirmed; /* signed since its node last came back to the log */
 };
 
 enum end_kind {

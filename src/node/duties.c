@@ -70,12 +70,11 @@ raft_id duties_successor(struct node *n, const struct raft_status *st)
 	for (size_t i = 0; i < st->conf.voters_n; i++) {
 		raft_id id = st->conf.voters[i];
 		const struct raft_peer_status *r = peers_progress(st, id);
-		const struct ca_node *who =
-		    n->view == NULL ? NULL : ca_view_node(n->view, id);
 
 		if (id == n->id || r == NULL || !r->recent_active ||
-		    who == NULL || who->removed || r->match < match ||
-		    is_unfit(n, id) || peers_shunned(n, id))
+		    n->view == NULL ||
+		    !suspended_grants(n, id, CA_IS_TRUSTED) ||
+		    r->match < match || is_unfit(n, id) || peers_shunned(n, id))
 			continue;
 		best = id;
 		match = r->match;
@@ -136,7 +135,7 @@ static bool next_change(
 			remove_member(n, st, c);
 		} else if (!one->removed && !member) {
 			c->type = RAFT_ADD_LEARNER;
-		} else if (!one->removed &&
+		} else if (suspended_grants(n, one->id, CA_IS_TRUSTED) &&
 			   peers_among(st->conf.learners, st->conf.learners_n,
 			       one->id) &&
 			   caught_up(n, st, one->id) &&

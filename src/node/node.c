@@ -79,6 +79,11 @@ static enum code transfer_run(struct node *n, void *arg, struct err *e)
 		    "node %llu is not a voter: quorate member list shows the "
 		    "voters",
 		    (unsigned long long)to);
+	if (n->view != NULL && ca_is_suspended(suspended_who(n, to)))
+		return err_set(e, E_CONFLICT,
+		    "node %llu is suspended, so it cannot become the leader; "
+		    "name another voter",
+		    (unsigned long long)to);
 	if (to != st.leader && raft_transfer_leader(n->raft, to) != RAFT_OK)
 		return err_set(e, E_UNAVAILABLE,
 		    "leadership cannot be transferred now; try again");

@@ -11,6 +11,7 @@
 
 #include "ca/apply/address.h"
 #include "ca/apply/custody.h"
+#include "ca/apply/gains.h"
 #include "ca/apply/key_place.h"
 #include "ca/apply/operator.h"
 #include "ca/apply/oversight.h"
@@ -366,7 +367,8 @@ enum code admin_run(struct ca *ca, const struct ca_admin *c,
 	struct ca_view *held;
 	enum code rc = view_current(ca, &was, e);
 
-	if (rc != E_OK)
+	if (rc != E_OK ||
+	    (was->level >= CA_LEVEL_1_4 && !ca_gains_check(was, c, out)))
 		return rc;
 	/* The command may replace the view that it reads. */
 	held = ca_view_ref(ca->view);

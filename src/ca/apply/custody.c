@@ -5,6 +5,7 @@
 #include "ca/apply/rebase.h"
 #include "ca/apply/upgrade.h"
 #include "ca/internal.h"
+#include "ca/model/standing.h"
 
 const struct ca_custody *ca_custody_of(
     const struct ca_view *v, const struct ca_issuer *is)
@@ -37,7 +38,8 @@ bool ca_custody_reaches(const struct ca_custody *c, const struct ca_node *n)
 uint64_t ca_custody_missed(const struct ca_view *v, const struct ca_custody *c)
 {
 	for (size_t i = 0; i < v->nodes_n; i++)
-		if (ca_custody_names(c, &v->nodes[i]) &&
+		if (ca_has_right(ca_who(v, v->nodes[i].id), CA_IS_TRUSTED) &&
+		    ca_custody_names(c, &v->nodes[i]) &&
 		    !ca_custody_reaches(c, &v->nodes[i]))
 			return v->nodes[i].id;
 	return 0;

@@ -13,7 +13,7 @@ const struct ca_custody *ca_custody_of(
 bool ca_custody_names(const struct ca_custody *c, const struct ca_node *n);
 /* And does it have a key for which a copy may be encrypted? */
 bool ca_custody_reaches(const struct ca_custody *c, const struct ca_node *n);
-/* A holder that is not reached, as it was absent; 0: there is none. */
+/* A trusted holder that is not reached, as it was absent or suspended; or 0. */
 uint64_t ca_custody_missed(const struct ca_view *v, const struct ca_custody *c);
 /* That node's wrapping key, or NULL. */
 const uint8_t *ca_custody_wrap(const struct ca_custody *c, uint64_t node);

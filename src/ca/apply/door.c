@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "ca/apply/subject.h"
 #include "ca/internal.h"
+#include "ca/model/standing.h"
 #include "ca/model/words.h"
 
 /* ---- Who ---- */
@@ -399,7 +400,7 @@ static enum code check_withdrawn(struct ca *ca, const struct ca_withdraw *w,
 bool door_check_node(
     const struct ca_view *v, uint64_t node, struct ca_result *out)
 {
-	return ca_node_has_doors(ca_view_node(v, node)) ||
+	return ca_node_serves(v, node) ||
 	       forbid(out, CA_ISSUER_NOT_ACTIVE,
 		   "node %llu does not issue certificates; try another node",
 		   (unsigned long long)node);

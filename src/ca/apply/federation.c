@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/model/standing.h"
 
 #define HOUR_MS (3600 * 1000ULL)
 #define SCHEME "spiffe://"
@@ -216,8 +217,10 @@ static bool decides(const struct ca_view *v, const struct ca_sighting *s,
 
 		if (!ca_endpoint_counts(&b->endpoint, &v->nodes[i]))
 			continue;
+		/* A suspension must not lower the majority. */
 		all++;
-		if (!stands(&vote, s->base, now_ms) ||
+		if (!ca_log_grants(v, id, CA_IS_TRUSTED) ||
+		    !stands(&vote, s->base, now_ms) ||
 		    memcmp(vote.roots, own.roots, SHA256_LEN) != 0)
 			continue;
 		agree++;
@@ -285,7 +288,8 @@ bool ca_sighting_check(const struct ca_view *v, const struct ca_sighting *s,
 	if (!ca_bundle_is_polled(b))
 		return forbid(
 		    out, CA_NOT_FOUND, "that trust domain is not polled");
-	if (!ca_endpoint_counts(&b->endpoint, ca_view_node(v, s->node)))
+	if (!ca_endpoint_counts(&b->endpoint, ca_view_node(v, s->node)) ||
+	    !ca_log_grants(v, s->node, CA_IS_TRUSTED))
 		return forbid(out, CA_NOT_ALLOWED,
 		    "node %llu does not fetch that bundle",
 		    (unsigned long long)s->node);

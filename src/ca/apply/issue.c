@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/network.h"
+#include "ca/apply/gains.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/subject.h"
@@ -310,6 +311,10 @@ static bool check_node(const struct issuing *s)
 		if (!s->v->nodes[k].removed &&
 		    span_eq(s->v->nodes[k].api_spki, s->i->spki))
 			n = &s->v->nodes[k];
+	if (n != NULL && n->id != s->proposer && s->v->level >= CA_LEVEL_1_4 &&
+	    !ca_gain_check(
+		s->v, n->id, "get another node's certificate", s->out))
+		return false;
 	if (n != NULL && s->i->via == CA_VIA_NODE && is_endpoint(s->v, s->i))
 		return true;
 	if (n == NULL || s->i->via != CA_VIA_NODE || s->i->uri.len != 0)

@@ -5,6 +5,7 @@
  * command says that this is meant.  Who is alive the state does not know: the
  * command line asks the nodes for that (src/cli/change/left.c). */
 #include "ca/internal.h"
+#include "ca/model/standing.h"
 
 size_t admins_of(const struct ca_view *v)
 {
@@ -46,6 +47,28 @@ static bool has_issuer(
 	(void)was;
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (ca_issuer_signs(v, &v->issuers[i], now_s))
+			return true;
+	return false;
+}
+
+static bool has_trusted_voter(
+    const struct ca_view *v, const struct ca_view *was, uint64_t now_s)
+{
+	(void)was;
+	(void)now_s;
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (ca_log_grants(v, v->nodes[i].id, CA_COUNTS_AS_VOTER))
+			return true;
+	return false;
+}
+
+static bool has_trusted_issuer(
+    const struct ca_view *v, const struct ca_view *was, uint64_t now_s)
+{
+	(void)was;
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (ca_issuer_signs(v, &v->issuers[i], now_s) &&
+		    ca_log_grants(v, v->issuers[i].node, CA_IS_TRUSTED))
 			return true;
 	return false;
 }
@@ -97,6 +120,13 @@ static const struct {
     {has_token_keys,
 	"no service-account signing keys would be left: register others",
 	"quorate cluster set-jwks"},
+    /* Besides the above, which a replay of trust goes by (gains.h). */
+    {has_trusted_voter,
+	"only suspended voters would be left: add another voting node",
+	"quorate member list"},
+    {has_trusted_issuer,
+	"only suspended issuers would be left: add an issuing node",
+	"quorate member list"},
 };
 
 bool left_check(const struct ca_view *was, const struct ca_view *v,

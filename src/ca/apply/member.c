@@ -1,4 +1,5 @@
 /* member.c -- who is a member of raft, and who votes. */
+#include "ca/apply/gains.h"
 #include "ca/internal.h"
 
 /* Nobody becomes a learner who votes: the rest could lose its majority for
@@ -67,8 +68,11 @@ enum code ca_may_become(struct ca *ca, const struct ca_set_member *s,
 		    "no operator has authorized this membership change for "
 		    "node %llu",
 		    (unsigned long long)s->node);
-	return s->to == CA_MEMBER_VOTER ? check_seen(ca, v, had, s, out, e)
-					: E_OK;
+	if (s->to != CA_MEMBER_VOTER ||
+	    (v->level >= CA_LEVEL_1_4 &&
+		!ca_gain_check(v, s->node, "become a voter", out)))
+		return E_OK;
+	return check_seen(ca, v, had, s, out, e);
 }
 
 static enum code change(struct ca *ca, const struct ca_view *v,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/model/standing.h"
 
 /* A certificate outlives the leaves by so much; the next is due when half of
  * that is left. */
@@ -64,7 +65,7 @@ static bool has_issuer(const struct ca_view *v, uint64_t node, uint64_t now_s)
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (v->issuers[i].node == node &&
 		    ca_crl_goes_on(&v->issuers[i], now_s))
-			return ca_node_has_doors(ca_view_node(v, node));
+			return ca_node_serves(v, node);
 	return false;
 }
 
@@ -176,7 +177,7 @@ static enum code drop_ended(
 	for (size_t i = 0; rc == E_OK && i < v->responders_n; i++) {
 		const struct ca_responder *r = &v->responders[i];
 
-		if (!ca_node_has_doors(ca_view_node(v, r->node)) ||
+		if (!ca_node_serves(v, r->node) ||
 		    (r->not_after_s != 0 &&
 			r->not_after_s < ca->meta.time_ms / 1000))
 			rc = state_del(ca, CA_T_RESPONDER, key_of(key, r), e);

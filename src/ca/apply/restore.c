@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "ca/apply/cover.h"
+#include "ca/apply/gains.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
 #include "ca/model/heirs.h"
+#include "ca/model/standing.h"
 
 /* A certificate of a lost journal has expired after LATE_KEPT_MS, but a chain
  * that it was issued with is judged for longer. */
@@ -79,7 +81,7 @@ static bool check_lost(
 	if (lost == NULL || lost->removed)
 		return forbid(out, CA_NOT_FOUND, "node %llu is not a member",
 		    (unsigned long long)r->lost);
-	if (suspensions_find(&v->suspended, r->lost) != NULL)
+	if (ca_is_suspended(ca_who(v, r->lost)))
 		return forbid(out, CA_CONFLICT,
 		    "the issuers of node %llu are suspended; a stolen node is "
 		    "replaced, not restored",
@@ -133,6 +135,7 @@ enum code ca_restore_check_order(const struct ca *ca, const struct ca_view *v,
 		return rc;
 	return !refused(&out) && check_signatures(ca, v, env, &out) &&
 		       check_lost(v, r, &out) &&
+		       ca_gains_check(v, env->commands, &out) &&
 		       check_heir(v, ca_view_node(v, r->lost), &r->heir, &out)
 		   ? E_OK
 		   : err_set(e, out.code, "%s", out.why);

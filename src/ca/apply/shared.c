@@ -9,6 +9,7 @@
 
 #include "ca/apply/custody.h"
 #include "ca/internal.h"
+#include "ca/model/standing.h"
 
 #define DAY_S 86400
 
@@ -29,7 +30,7 @@ bool ca_share_may_go_to(const struct ca_view *v, uint64_t node, uint64_t now_s)
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (v->issuers[i].node == node &&
 		    ca_issuer_signs(v, &v->issuers[i], now_s))
-			return ca_node_has_doors(ca_view_node(v, node));
+			return ca_node_serves(v, node);
 	return false;
 }
 
@@ -94,7 +95,7 @@ struct ca_holders ca_shared_holders(
 
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		const struct ca_node *n = &v->nodes[i];
-		bool votes = !n->removed && n->member == CA_MEMBER_VOTER;
+		bool votes = ca_log_grants(v, n->id, CA_COUNTS_AS_VOTER);
 		bool holds = ca_shared_holds(v, is, n->id);
 
 		voters += votes;

@@ -5,7 +5,6 @@
 #include "ca/apply/suspend.h"
 
 #include "ca/internal.h"
-#include "ca/model/heirs.h"
 
 /* ---- Questions ---- */
 
@@ -39,22 +38,9 @@ bool ca_node_can_pass(const struct ca_view *v, uint64_t node, uint64_t now_s)
 	return false;
 }
 
-bool ca_is_suspended_for(const struct ca_view *v, const struct suspensions *all,
-    uint64_t node, uint64_t judge)
-{
-	const struct ca_node *suspended, *own;
-
-	if (suspensions_find(all, node) == NULL)
-		return false;
-	suspended = ca_view_node(v, node);
-	own = ca_view_node(v, judge);
-	return suspensions_find(all, judge) == NULL || suspended == NULL ||
-	       own == NULL || !span_eq(suspended->cluster, own->cluster);
-}
-
 /* ---- Commands ---- */
 
-static enum code put_all(struct ca *ca, struct suspensions *all, struct err *e)
+enum code suspend_put(struct ca *ca, struct suspensions *all, struct err *e)
 {
 	struct buf row = {0};
 	enum code rc;
@@ -85,14 +71,12 @@ bool suspend_check(
 /* A removed node gets no new issuer. */
 static bool has_ended(const struct ca *ca, const struct ca_view *v, uint64_t id)
 {
-	const struct ca_node *n = ca_view_node(v, id);
-
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (v->issuers[i].node == id &&
 		    ca_issuer_needs_void_crl(
 			v, &v->issuers[i], ca->meta.time_ms / 1000))
 			return false;
-	return n == NULL || n->removed;
+	return !ca_has_right(ca_who(v, id), CA_IS_MEMBER);
 }
 
 enum code suspend_apply(struct ca *ca, const struct ca_view *v,
@@ -112,13 +96,13 @@ enum code suspend_apply(struct ca *ca, const struct ca_view *v,
 	/* A journal may be merged after the node was restored. */
 	for (size_t i = 0; i < s->n; i++)
 		if (!suspensions_put(
-			&all, (struct suspension){ca_last_heir(v, s->nodes[i]),
+			&all, (struct suspension){ca_who(v, s->nodes[i]).now,
 				  since_ms, ca->at}))
 			return refuse(out, CA_CONFLICT,
 			    "at most %d nodes can be suspended; revoke the "
 			    "issuers of some",
 			    CA_LIST_MAX);
-	return put_all(ca, &all, e);
+	return suspend_put(ca, &all, e);
 }
 
 enum code suspend_lift(struct ca *ca, const struct ca_view *v,
@@ -146,5 +130,5 @@ enum code suspend_lift(struct ca *ca, const struct ca_view *v,
 			    (unsigned long long)one->node);
 		suspensions_remove(&all, s->nodes[i]);
 	}
-	return put_all(ca, &all, e);
+	return suspend_put(ca, &all, e);
 }

@@ -1,9 +1,9 @@
-/* suspend.h -- Suspends the issuers of nodes, and says which are (ADR 109).
+/* suspend.h -- Suspends the issuers of nodes (ADR 109).
  * The questions are for any thread. */
 #ifndef QUORATE_CA_APPLY_SUSPEND_H
 #define QUORATE_CA_APPLY_SUSPEND_H
 
-#include "ca/ca.h"
+#include "ca/model/standing.h"
 
 /* The suspension, if that is all of the commands; or NULL.  It can be
  * journaled, and its lift cannot. */
@@ -19,12 +19,6 @@ bool ca_issuer_needs_void_crl(
 /* Has the node such an issuer?  Its suspension ends with the last of them. */
 bool ca_node_can_pass(const struct ca_view *v, uint64_t node, uint64_t now_s);
 
-/* Does the node `judge` refuse what `node` has certified?  A suspended node
- * accepts its own cluster's, so that two clusters which have suspended each
- * other keep their inner traffic. */
-bool ca_is_suspended_for(const struct ca_view *v, const struct suspensions *all,
-    uint64_t node, uint64_t judge);
-
 /* Only for src/ca.  The first refuses what no later state could accept. */
 bool suspend_check(
     const struct ca_view *v, const struct ca_suspend *c, struct ca_result *out);
@@ -32,5 +26,7 @@ enum code suspend_apply(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e) MUST_CHECK;
 enum code suspend_lift(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e) MUST_CHECK;
+enum code suspend_put(
+    struct ca *ca, struct suspensions *all, struct err *e) MUST_CHECK;
 
 #endif

@@ -6,7 +6,7 @@ static const struct {
     [RESTORABLE_OFF] = {"off", "the policy keeps no copies of the nodes' keys",
 	"Turn them on: quorate policy set --key-copies yes"},
     [RESTORABLE_YES] = {"yes", "", ""},
-    [RESTORABLE_ONLY_VOTER] = {"only-voter", "it is the only voter",
+    [RESTORABLE_ONLY_VOTER] = {"only-voter", "no other voter could restore it",
 	"Add a node, or start the one that is joining."},
     [RESTORABLE_KEY_ON_VOLUME] = {"seal-key-on-volume",
 	"its seal key is on its volume",

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ca/apply/rebase.h"
+#include "ca/apply/suspend.h"
 #include "ca/internal.h"
 #include "ca/state/long_lived.h"
 #include "ca/state/mem.h"
@@ -234,6 +235,17 @@ enum code ca_replay_suppose_all(struct ca_replay *r,
 		rc = ca_replay_suppose_next(r, &s, &commands[i], e);
 	ca_series_end(&s);
 	return rc;
+}
+
+enum code ca_replay_suspend(
+    struct ca_replay *r, const struct suspensions *all, struct err *e)
+{
+	struct suspensions copy = *all;
+	enum code rc;
+
+	state_begin(r->ca);
+	rc = suspend_put(r->ca, &copy, e);
+	return rc == E_OK ? state_end(r->ca, false, e) : rc;
 }
 
 void ca_replay_advance(struct ca_replay *r, uint64_t time_ms)

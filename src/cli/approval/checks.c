@@ -4,9 +4,10 @@
 
 #include "base/clock.h"
 #include "ca/apply/address.h"
+#include "ca/apply/gains.h"
 #include "ca/apply/rebase.h"
 #include "cli/approval/replaced.h"
-#include "cli/certs/suspension.h"
+#include "cli/certs/suspension_check.h"
 #include "cli/change/left.h"
 #include "cli/change/precheck.h"
 #include "cli/change/restoring.h"
@@ -20,6 +21,7 @@
 #include "cli/policy/signatures.h"
 #include "cli/roots/corporate.h"
 #include "cli/roots/rotation.h"
+#include "cli/session/standing.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "pki/fit.h"
@@ -108,7 +110,7 @@ static enum code check_node(const struct step *t, struct err *e)
 
 	if (!n->removed)
 		return approve_check_addresses(t->s->err, t->was, n, e);
-	return t->c->force ? E_OK : left_without_node(t->s, n->id, e);
+	return t->c->force ? E_OK : left_without_node(t->s, t->was, n->id, e);
 }
 
 static enum code check_restore(const struct step *t, struct err *e)
@@ -311,6 +313,16 @@ static enum code check_bundle(const struct step *t, struct err *e)
 
 /* ---- All commands ---- */
 
+/* Below level 10 the log would take it. */
+static enum code check_gains(const struct step *t, struct err *e)
+{
+	struct ca_result r = {0};
+
+	return ca_gains_check(t->was, t->c, &r)
+		   ? E_OK
+		   : err_set(e, r.code, "%s", r.why);
+}
+
 static const struct {
 	enum ca_admin_kind kind;
 	enum code (*check)(const struct step *t, struct err *e);
@@ -354,6 +366,8 @@ static enum code take_step(struct session *s, struct checks *k,
 		rc = E_OK;
 	else if (rc != E_OK)
 		(void)err_set(e, rc, "%s", k->refusal.text);
+	if (rc == E_OK)
+		rc = check_gains(&t, e);
 	for (size_t i = 0; rc == E_OK && i < sizeof(table) / sizeof(*table);
 	     i++)
 		if (table[i].kind == c->kind)
@@ -374,11 +388,11 @@ enum code checks_copy_trust(struct ca_replay **copy, const struct session *s,
 	enum code rc =
 	    can_be_judged(k) ? ca_replay_copy(copy, s->trust, e) : E_NOTFOUND;
 
-	if (rc == E_OK) {
-		ca_replay_advance(*copy, clock_unix_ms());
-		ca_replay_rebase(*copy, k->decided_on);
-	}
-	return rc;
+	if (rc != E_OK)
+		return rc;
+	ca_replay_advance(*copy, clock_unix_ms());
+	ca_replay_rebase(*copy, k->decided_on);
+	return ca_replay_suspend(*copy, &s->suspended, e);
 }
 
 static uint64_t trust_index(const struct session *s)
@@ -399,7 +413,8 @@ enum code checks_run(struct session *s, struct checks *k, struct err *e)
 	if (!can_be_judged(k))
 		return k->n > 0 ? suspension_check(s, k->commands, e) : E_OK;
 	read_at = trust_index(s);
-	rc = checks_copy_trust(&copy, s, k, e);
+	if ((rc = standing_ask(s, e)) == E_OK)
+		rc = checks_copy_trust(&copy, s, k, e);
 	for (size_t i = 0; rc == E_OK && k->refusal.code == E_OK && i < k->n;
 	     i++)
 		rc = take_step(s, k, copy, &series, &k->commands[i], e);

@@ -19,10 +19,11 @@ bool suspension_is(const struct ca_admin *c)
 	       c->kind == CA_ADMIN_LIFT_SUSPENSION;
 }
 
-bool suspension_names(const struct ca_admin *c, uint64_t node)
+bool suspension_names(
+    const struct ca_view *v, const struct ca_admin *c, uint64_t node)
 {
 	for (size_t i = 0; i < c->u.suspend.n; i++)
-		if (c->u.suspend.nodes[i] == node)
+		if (ca_who(v, c->u.suspend.nodes[i]).now == node)
 			return true;
 	return false;
 }
@@ -32,105 +33,12 @@ void suspension_name(
 {
 	buf_add_str(out, "the issuers of");
 	for (size_t i = 0; i < c->u.suspend.n; i++) {
-		const struct ca_node *n =
-		    ca_view_node(v, c->u.suspend.nodes[i]);
+		const struct ca_who who = ca_who(v, c->u.suspend.nodes[i]);
 
 		buf_printf(out, "%s node %llu (%.*s)", i > 0 ? " and" : "",
-		    (unsigned long long)c->u.suspend.nodes[i],
-		    SPAN_ARG(n != NULL ? n->cluster : span_str("unknown")));
+		    (unsigned long long)who.now,
+		    SPAN_ARG(who.node != NULL ? who.node->cluster : span_str("unknown")));
 	}
-}
-
-/* ---- The checks ---- */
-
-static bool leaves_issuer(
-    const struct ca_view *v, const json_t *status, const struct ca_admin *c)
-{
-	for (size_t i = 0; i < v->issuers_n; i++) {
-		const struct ca_issuer *is = &v->issuers[i];
-
-		if (ca_issuer_signs(v, is, clock_unix_ms() / 1000) &&
-		    !ca_issuer_doors_only(is) &&
-		    !suspension_names(c, is->node) &&
-		    json_suspension_of_node(status, is->node) == NULL)
-			return true;
-	}
-	return false;
-}
-
-static enum code check_silent(
-    const json_t *status, const struct ca_admin *c, struct err *e)
-{
-	const json_t *m;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "members"), i, m)
-	{
-		uint64_t id = output_number(m, "id");
-
-		if (suspension_names(c, id) &&
-		    json_is_true(json_object_get(m, "reachable")) &&
-		    strcmp(output_string(m, "state"), "removed") != 0 &&
-		    json_suspension_of_node(status, id) == NULL)
-			return err_set(e, E_CONFLICT,
-			    "node %llu (%.63s) is running, and keeps giving "
-			    "pods certificates that other clusters would "
-			    "refuse; if it is stolen, add --force",
-			    (unsigned long long)id,
-			    output_string(m, "cluster"));
-	}
-	return E_OK;
-}
-
-/* Only the void CRL has refused what was revoked while its node was away. */
-static enum code check_listed(
-    const json_t *status, const struct ca_admin *c, struct err *e)
-{
-	const json_t *crl;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "crls"), i, crl)
-	{
-		const json_t *row = json_suspension_of_issuer(
-		    status, output_string(crl, "key_id"));
-
-		if (row != NULL && json_is_true(json_object_get(crl, "due")) &&
-		    output_number(crl, "number") != 0 &&
-		    suspension_names(c, output_number(row, "node")))
-			return err_set(e, E_CONFLICT,
-			    "the CRL of node %llu (%.63s) lacks revoked "
-			    "certificates, which proxies would accept again: "
-			    "%s, or add --force",
-			    (unsigned long long)output_number(row, "node"),
-			    output_string(row, "cluster"),
-			    json_is_true(json_object_get(crl, "node_removed"))
-				? "that node is removed, so revoke its issuers "
-				  "instead"
-				: "let that node run and sign it first");
-	}
-	return E_OK;
-}
-
-enum code suspension_check(
-    struct session *s, const struct ca_admin *c, struct err *e)
-{
-	const struct ca_view *v;
-	json_t *status;
-	enum code rc;
-
-	if (!suspension_is(c))
-		return E_OK;
-	if ((rc = session_get(s, "/v1/status", &status, e)) != E_OK ||
-	    (rc = ca_replay_view(s->trust, &v, e)) != E_OK)
-		return rc;
-	if (c->kind == CA_ADMIN_LIFT_SUSPENSION)
-		return c->force ? E_OK : check_listed(status, c, e);
-	if (!leaves_issuer(v, status, c))
-		return err_set(e, E_CONFLICT,
-		    "no other node would be left to issue certificates and to "
-		    "enforce the suspension; see "
-		    "docs/runbooks/compromised-node.md");
-	return c->force ? E_OK : check_silent(status, c, e);
 }
 
 /* ---- The pods ---- */
@@ -147,7 +55,7 @@ static enum code suppose(
 		return rc;
 	for (size_t i = 0; i < c->u.suspend.n; i++)
 		(void)suspensions_put(
-		    &all, (struct suspension){.node = c->u.suspend.nodes[i]});
+		    &all, (struct suspension){.node = ca_who(v, c->u.suspend.nodes[i]).now});
 	json_set(*status, "suspended",
 	    json_suspensions(v, &all, clock_unix_ms() / 1000));
 	return json_failed(*status) ? err_nomem(e) : E_OK;
@@ -206,7 +114,7 @@ static bool was_within_reach(const struct ca_view *v,
     const struct ca_issuer *is, const struct ca_admin *c)
 {
 	for (size_t i = 0; i < v->nodes_n; i++)
-		if (suspension_names(c, v->nodes[i].id) &&
+		if (suspension_names(v, c, v->nodes[i].id) &&
 		    had_key(v, is, &v->nodes[i]))
 			return ca_issuer_can_pass(is, clock_unix_ms() / 1000);
 	return false;

@@ -1,5 +1,5 @@
-/* suspension.h -- What the suspension of a node's issuers would do, and when it
- * is refused.  The command, `sign` and `submit` all use it.  Each function
+/* suspension.h -- What the suspension of a node's issuers would do.  The command,
+ * `sign` and `submit` all use it.  Each function
  * takes a suspension or its lift. */
 #ifndef QUORATE_CLI_CERTS_SUSPENSION_H
 #define QUORATE_CLI_CERTS_SUSPENSION_H
@@ -7,15 +7,12 @@
 #include "cli/session/session.h"
 
 bool suspension_is(const struct ca_admin *c);
-bool suspension_names(const struct ca_admin *c, uint64_t node);
+/* Does it name that node, or a lost one whose heir that is? */
+bool suspension_names(
+    const struct ca_view *v, const struct ca_admin *c, uint64_t node);
 /* Appends "the issuers of node 1 (primary) and node 3 (primary)". */
 void suspension_name(
     struct buf *out, const struct ca_view *v, const struct ca_admin *c);
-
-/* E_CONFLICT: no issuing node would remain, or one of the nodes answers and the
- * command is not forced. */
-enum code suspension_check(
-    struct session *s, const struct ca_admin *c, struct err *e) MUST_CHECK;
 
 /* The pods that need a restart once it is in force, as rows of stranded_find().
  * *out is the session's. */

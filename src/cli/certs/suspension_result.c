@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "ca/model/standing.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/suspension.h"
@@ -47,7 +48,7 @@ static bool is_lift(const struct round *r)
 /* A suspended node does not enforce its own suspension. */
 static bool counts(const struct round *r, uint64_t node)
 {
-	return !suspension_names(r->sent->command, node);
+	return !suspension_names(r->v, r->sent->command, node);
 }
 
 /* ---- Asking ---- */
@@ -57,7 +58,7 @@ static enum reach reach_of(const struct round *r, const json_t *status)
 	const struct ca_suspend *c = &r->sent->command->u.suspend;
 
 	for (size_t i = 0; i < c->n; i++)
-		if ((json_suspension_of_node(status, c->nodes[i]) == NULL) !=
+		if ((json_suspension_of_node(status, ca_who(r->v, c->nodes[i]).now) == NULL) !=
 		    is_lift(r))
 			return LACKS;
 	return json_is_true(json_object_get(status, "suspended_published"))

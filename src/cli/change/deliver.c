@@ -119,7 +119,7 @@ static size_t put_last(
 
 		for (size_t k = 0; k < c->n; k++)
 			is |=
-			    is_address_of(ca_view_node(v, c->nodes[k]), server);
+			    is_address_of(ca_view_node(v, ca_who(v, c->nodes[k]).now), server);
 		if (is)
 			continue;
 		s->servers[i] = s->servers[others];

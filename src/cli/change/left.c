@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ca/model/standing.h"
 #include "cli/term/output.h"
 #include "json/join_request.h"
 
@@ -32,8 +33,15 @@ static bool votes(const json_t *member)
 	return strcmp(output_string(member, "state"), "voter") == 0;
 }
 
-static enum code check_quorum(
-    const json_t *members, uint64_t node, struct err *e)
+static bool is_suspended(const struct ca_view *v, const json_t *member)
+{
+	return ca_is_suspended(ca_who(v, output_number(member, "id")));
+}
+
+/* A suspended voter is among those of whom a quorum needs most, but nobody may
+ * rely on it. */
+static enum code check_quorum(const struct ca_view *v, const json_t *members,
+    uint64_t node, struct err *e)
 {
 	size_t i, voters = 0, up = 0;
 	const json_t *row, *away = NULL;
@@ -43,7 +51,8 @@ static enum code check_quorum(
 	{
 		if (votes(row) && output_number(row, "id") == node)
 			voter = true;
-		else if (votes(row) && says(row, "reachable"))
+		else if (votes(row) && says(row, "reachable") &&
+			 !is_suspended(v, row))
 			up++;
 		else if (votes(row))
 			away = row;
@@ -56,6 +65,14 @@ static enum code check_quorum(
 		    "node %llu is the only voter: add another node first, and "
 		    "wait until it is a voter (quorate member list)",
 		    (unsigned long long)node);
+	if (is_suspended(v, away))
+		return err_set(e, E_CONFLICT,
+		    "without node %llu, the quorum would depend on node %llu "
+		    "(%.63s), which is suspended: remove that one "
+		    "first; " FORCE,
+		    (unsigned long long)node,
+		    (unsigned long long)output_number(away, "id"),
+		    output_string(away, "cluster"));
 	return err_set(e, E_CONFLICT,
 	    "removing node %llu would leave no quorum: of the %zu remaining "
 	    "voters, %zu %s reachable. Start node %llu (%.63s) first, or "
@@ -72,7 +89,13 @@ struct issuers { /* now */
 	bool another, another_for_mesh;
 };
 
-static struct issuers who_issues(const json_t *members, uint64_t node)
+static bool issues(const struct ca_view *v, const json_t *member)
+{
+	return says(member, "issuing") && !is_suspended(v, member);
+}
+
+static struct issuers who_issues(
+    const struct ca_view *v, const json_t *members, uint64_t node)
 {
 	struct issuers who = {0};
 	const json_t *row;
@@ -81,9 +104,9 @@ static struct issuers who_issues(const json_t *members, uint64_t node)
 	json_array_foreach(members, i, row)
 	{
 		if (output_number(row, "id") == node) {
-			who.it = says(row, "issuing");
+			who.it = issues(v, row);
 			who.it_doors_only = says(row, "doors_only");
-		} else if (says(row, "issuing")) {
+		} else if (issues(v, row)) {
 			who.another = true;
 			who.another_for_mesh |= !says(row, "doors_only");
 		}
@@ -113,7 +136,8 @@ static enum code check_another(
 
 /* ---- For the commands ---- */
 
-enum code left_without_node(struct session *s, uint64_t node, struct err *e)
+enum code left_without_node(
+    struct session *s, const struct ca_view *v, uint64_t node, struct err *e)
 {
 	json_t *members;
 	struct issuers who;
@@ -121,9 +145,9 @@ enum code left_without_node(struct session *s, uint64_t node, struct err *e)
 	enum code rc;
 
 	if ((rc = ask(s, &members, e)) != E_OK ||
-	    (rc = check_quorum(members, node, e)) != E_OK)
+	    (rc = check_quorum(v, members, node, e)) != E_OK)
 		return rc;
-	who = who_issues(members, node);
+	who = who_issues(v, members, node);
 	snprintf(name, sizeof(name), "node %llu", (unsigned long long)node);
 	return who.it ? check_another(who, name, e) : E_OK;
 }
@@ -158,7 +182,7 @@ enum code left_without_key(struct session *s, const struct ca_view *v,
 	if ((rc = ask(s, &members, e)) != E_OK)
 		return rc;
 	snprintf(name, sizeof(name), "issuer %.*s", SPAN_ARG(is->name));
-	return check_another(who_issues(members, is->node), name, e);
+	return check_another(who_issues(v, members, is->node), name, e);
 }
 
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
@@ -177,14 +201,15 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 	return left_without_key(s, v, key_id, e);
 }
 
-static bool others_sign(const json_t *members, const char *cluster)
+static bool others_sign(
+    const struct ca_view *v, const json_t *members, const char *cluster)
 {
 	const json_t *row;
 	size_t i;
 
 	json_array_foreach(members, i, row)
 	{
-		if (says(row, "issuing") && !says(row, "doors_only") &&
+		if (issues(v, row) && !says(row, "doors_only") &&
 		    strcmp(output_string(row, "cluster"), cluster) != 0)
 			return true;
 	}
@@ -194,13 +219,15 @@ static bool others_sign(const json_t *members, const char *cluster)
 enum code left_for_mesh(const struct cli_args *a, struct session *s,
     const char *cluster, struct err *e)
 {
+	const struct ca_view *v;
 	json_t *members;
 	enum code rc;
 
 	if (cli_flag(a, "--force"))
 		return E_OK;
 	if (cluster != NULL && ((rc = ask(s, &members, e)) != E_OK ||
-				   others_sign(members, cluster)))
+				   (rc = session_seen(s, &v, e)) != E_OK ||
+				   others_sign(v, members, cluster)))
 		return rc;
 	return err_set(e, E_CONFLICT,
 	    "no reachable node would be left to issue Istio workload "

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ca/model/standing.h"
 #include "cli/change/change.h"
 #include "cli/certs/cutoff.h"
 #include "cli/change/left.h"
@@ -209,6 +210,7 @@ enum code issuer_take_node(
 static enum code end_issuer(
     struct cli_args *a, const char *state, struct err *e)
 {
+	const struct ca_view *v;
 	struct session *s;
 	json_t *view, *rows = json_array();
 	uint64_t node = 0;
@@ -218,8 +220,9 @@ static enum code end_issuer(
 		rc = session_open(&s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK)
 		rc = session_view(s, &view, e);
-	if (rc == E_OK)
-		rc = view_issuers(view, a->operands[0], state, node, rows, e);
+	if (rc == E_OK && (rc = session_seen(s, &v, e)) == E_OK)
+		rc = view_issuers(
+		    view, a->operands[0], state, ca_who(v, node).now, rows, e);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? preview(a, s, rows, e)
 					      : end_all(a, s, rows, state, e);

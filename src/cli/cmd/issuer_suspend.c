@@ -9,11 +9,13 @@
 #include "ca/apply/upgrade.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/suspension.h"
+#include "cli/certs/suspension_check.h"
 #include "cli/certs/suspension_result.h"
 #include "cli/change/change.h"
 #include "cli/change/deliver.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/session/local.h"
+#include "cli/session/standing.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -31,6 +33,13 @@ struct order {
 
 /* ---- Which nodes ---- */
 
+static bool is_meant(
+    const struct order *o, const struct ca_view *v, const struct ca_node *n)
+{
+	return span_eq_str(n->cluster, o->cluster) &&
+	       (o->node == 0 || ca_who(v, o->node).now == n->id);
+}
+
 /* A removed node counts, because its keys may be in the cluster too. */
 static void choose(const struct order *o, const struct ca_view *v)
 {
@@ -38,8 +47,7 @@ static void choose(const struct order *o, const struct ca_view *v)
 
 	c->n = 0;
 	for (size_t i = 0; i < v->nodes_n && c->n < CA_LIST_MAX; i++)
-		if (span_eq_str(v->nodes[i].cluster, o->cluster) &&
-		    (o->node == 0 || o->node == v->nodes[i].id) &&
+		if (is_meant(o, v, &v->nodes[i]) &&
 		    ca_node_can_pass(v, v->nodes[i].id, clock_unix_ms() / 1000))
 			c->nodes[c->n++] = v->nodes[i].id;
 }
@@ -65,6 +73,12 @@ static enum code refuse_nobody(
 	    o->cluster, n.best != NULL ? near_hint(&n, hint) : ":");
 }
 
+static enum code check_level(const struct ca_view *v, struct err *e)
+{
+	return ca_level_check(
+	    v->level, CA_LEVEL_1_3, "quorate issuer suspend", e);
+}
+
 static enum code find_nodes(const struct order *o, struct err *e)
 {
 	const struct ca_view *v;
@@ -75,52 +89,63 @@ static enum code find_nodes(const struct order *o, struct err *e)
 	choose(o, v);
 	return o->command->u.suspend.n == 0
 		   ? refuse_nobody(o, v, e)
-		   : ca_level_check(
-			 v->level, CA_LEVEL_1_3, "quorate issuer suspend", e);
+		   : check_level(v, e);
 }
 
-static bool was_removed(const struct order *o, uint64_t node)
+/* A node that was removed is probably the stolen one, so it takes --node. */
+static bool is_lifted(const struct order *o, struct ca_who who)
 {
-	const struct ca_view *v;
-
-	return session_seen(o->s, &v, NULL) == E_OK &&
-	       ca_view_node(v, node)->removed;
+	return who.standing == CA_SUSPENDED ||
+	       (who.standing == CA_REMOVED_SUSPENDED && o->node != 0);
 }
 
-/* The lift names only what is suspended, and as it is now.  A node that was
- * removed since is probably the stolen one, so it takes --node. */
-static enum code keep_suspended(const struct order *o, struct err *e)
+static enum code refuse_no_lift(
+    const struct order *o, const struct ca_view *v, struct err *e)
 {
-	struct ca_suspend *c = &o->command->u.suspend;
-	json_t *status;
-	size_t kept = 0;
-	enum code rc = session_get(
-	    o->s, "/v1/status?consistency=linearizable", &status, e);
+	bool known = false, removed = false;
 
-	for (size_t i = 0; rc == E_OK && i < c->n; i++) {
-		const json_t *row =
-		    json_suspension_of_node(status, c->nodes[i]);
-
-		if (row == NULL ||
-		    (o->node == 0 && was_removed(o, c->nodes[i])))
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		if (!span_eq_str(v->nodes[i].cluster, o->cluster))
 			continue;
-		if (output_number(row, "index") == 0)
-			return err_set(e, E_UNAVAILABLE,
-			    "the suspension is still being logged; try again");
-		if (output_number(row, "index") > c->index)
-			c->index = output_number(row, "index");
-		c->nodes[kept++] = c->nodes[i];
+		known = true;
+		removed |= ca_is_suspended(ca_who(v, v->nodes[i].id));
 	}
-	c->n = kept;
-	if (rc != E_OK || kept > 0)
-		return rc;
+	if (!known)
+		return refuse_nobody(o, v, e);
 	return err_set(e, E_NOTFOUND,
 	    "no %snode of cluster %.63s is suspended%s",
 	    o->node != 0 ? "such " : "", o->cluster,
-	    o->node == 0 &&
-		    json_array_size(json_object_get(status, "suspended")) > 0
-		? "; for one that was removed, add --node ID"
-		: "");
+	    o->node == 0 && removed ? "; for one that was removed, add --node ID"
+				    : "");
+}
+
+/* The lift names only what is suspended, and the entry as of which it is. */
+static enum code find_suspended(const struct order *o, struct err *e)
+{
+	struct ca_suspend *c = &o->command->u.suspend;
+	const struct ca_view *v;
+	json_t *status;
+	enum code rc = session_get(
+	    o->s, "/v1/status?consistency=linearizable", &status, e);
+
+	if (rc != E_OK || (rc = session_trust(o->s, &v, e)) != E_OK ||
+	    (rc = check_level(v, e)) != E_OK)
+		return rc;
+	standing_take(o->s, status);
+	v = standing_view(o->s, v);
+	*c = (struct ca_suspend){.index = output_number(status, "applied")};
+	for (size_t i = 0; i < v->nodes_n && c->n < CA_LIST_MAX; i++) {
+		const struct ca_node *n = &v->nodes[i];
+
+		if (!is_meant(o, v, n) || !is_lifted(o, ca_who(v, n->id)))
+			continue;
+		if (json_is_null(json_object_get(
+			json_suspension_of_node(status, n->id), "index")))
+			return err_set(e, E_UNAVAILABLE,
+			    "the suspension is still being logged; try again");
+		c->nodes[c->n++] = n->id;
+	}
+	return c->n > 0 ? E_OK : refuse_no_lift(o, v, e);
 }
 
 /* ---- A dry run ---- */
@@ -200,11 +225,9 @@ static enum code suspend(const struct order *o, struct err *e)
 
 static enum code lift(const struct order *o, struct err *e)
 {
-	enum code rc = find_nodes(o, e);
+	enum code rc = find_suspended(o, e);
 
 	o->command->kind = CA_ADMIN_LIFT_SUSPENSION;
-	if (rc == E_OK)
-		rc = keep_suspended(o, e);
 	if (rc == E_OK)
 		rc = suspension_check(o->s, o->command, e);
 	return rc == E_OK ? send_off(o, e)

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upgrade.h"
+#include "ca/model/standing.h"
 #include "ca/model/words.h"
 #include "cli/session/view.h"
 #include "cli/term/near.h"
@@ -170,6 +171,12 @@ static enum code ask_key(struct session *s, const struct ca_view *v,
 			 (unsigned long long)n->id, SPAN_ARG(n->cluster));
 }
 
+bool custody_may_hold(const struct ca_view *v, uint64_t node)
+{
+	return ca_has_right(ca_who(v, node), CA_IS_TRUSTED) &&
+	       ca_share_may_go_to(v, node, clock_unix_ms() / 1000);
+}
+
 /* From the first holder that answers, which becomes c->first. */
 static enum code find_key(struct session *s, const struct ca_view *v,
     uint32_t kind, struct ca_custody *c, struct ca_issuer_keys *out,
@@ -190,7 +197,7 @@ static enum code find_key(struct session *s, const struct ca_view *v,
 	     i++) {
 		c->first = v->nodes[i].id;
 		if (ca_custody_names(c, &v->nodes[i]) &&
-		    ca_share_may_go_to(v, c->first, clock_unix_ms() / 1000))
+		    custody_may_hold(v, c->first))
 			rc = ask_key(s, v, &v->nodes[i], kind, c->hsm, out, e);
 	}
 	return rc;
@@ -216,6 +223,7 @@ enum code custody_ask_wraps(struct session *s, const struct ca_view *v,
 		enum code rc;
 
 		if (!ca_custody_names(&c->is, n) ||
+		    ca_is_suspended(ca_who(v, n->id)) ||
 		    ca_custody_reaches(&c->is, n))
 			continue;
 		rc = ask_key(s, v, n, CA_KEY_P256, false, &keys, e);

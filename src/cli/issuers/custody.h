@@ -28,6 +28,8 @@ enum code custody_wanted(const struct cli_args *a, const struct ca_view *v,
 /* Do both have the same holders and place? */
 bool custody_is_same(const struct ca_view *v, const struct ca_custody *a,
     const struct ca_custody *b);
+/* May the key be made at that node, or be sent to it? */
+bool custody_may_hold(const struct ca_view *v, uint64_t node);
 /* Asks the holders that have no wrapping key for one, and warns of each that
  * gives none.  E_DENIED: an answer was forged. */
 enum code custody_ask_wraps(struct session *s, const struct ca_view *v,

@@ -141,8 +141,7 @@ static const struct ca_node *first_holder(
 {
 	for (size_t i = 0; i < v->nodes_n; i++)
 		if (ca_custody_reaches(c, &v->nodes[i]) &&
-		    ca_share_may_go_to(
-			v, v->nodes[i].id, clock_unix_ms() / 1000))
+		    custody_may_hold(v, v->nodes[i].id))
 			return &v->nodes[i];
 	return NULL;
 }

@@ -6,6 +6,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ca/apply/gains.h"
+#include "ca/model/standing.h"
 #include "ca/model/words.h"
 #include "cli/change/change.h"
 #include "cli/issuers/custody.h"
@@ -123,6 +125,11 @@ static void drop_used(struct ca_issuer_keys *keys, const struct ca_view *v)
 
 /* ---- Who needs some ---- */
 
+static bool gets_issuers(const struct ca_view *v, const struct ca_node *n)
+{
+	return n->has_issuer && ca_has_right(ca_who(v, n->id), CA_IS_TRUSTED);
+}
+
 /* It has none yet: it was approved without the root key. */
 static bool is_new(const struct ca_view *v, const struct ca_node *n)
 {
@@ -181,7 +188,7 @@ static bool plan_of(const struct ca_view *v, const struct ca_node *n,
 	uint64_t now_s = clock_unix_ms() / 1000, ends_s = covered_s(v, n);
 
 	*out = issuer_plan_of(v, n->cluster, now_s);
-	if (n->removed || !n->has_issuer)
+	if (!gets_issuers(v, n))
 		return false;
 	if (at_once) {
 		while (one_begins(v, n, out->from_s))
@@ -371,7 +378,7 @@ enum code successors_replace(
 	return sign_patiently(s, node, (struct wish){.at_once = true}, made, e);
 }
 
-/* The ids of those that are members, of that cluster; NULL: of all. */
+/* The ids of those that get issuers, of that cluster; NULL: of all. */
 static enum code members(struct session *s, const char *cluster, uint64_t *ids,
     size_t max, size_t *n, struct err *e)
 {
@@ -380,7 +387,7 @@ static enum code members(struct session *s, const char *cluster, uint64_t *ids,
 
 	*n = 0;
 	for (size_t i = 0; rc == E_OK && i < v->nodes_n && *n < max; i++)
-		if (!v->nodes[i].removed && v->nodes[i].has_issuer &&
+		if (gets_issuers(v, &v->nodes[i]) &&
 		    (cluster == NULL ||
 			span_eq_str(v->nodes[i].cluster, cluster)))
 			ids[(*n)++] = v->nodes[i].id;
@@ -488,6 +495,27 @@ enum code successors_check_ml_dsa(
 			  : err_wrap(e, rc, "every node must support ML-DSA");
 }
 
+/* A suspended node is refused by name, and otherwise passed over. */
+static enum code check_suspended(
+    struct session *s, const char *cluster, size_t others, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
+
+	for (size_t i = 0; rc == E_OK && i < v->nodes_n; i++) {
+		struct ca_result r = {0};
+
+		if ((cluster != NULL &&
+			!span_eq_str(v->nodes[i].cluster, cluster)) ||
+		    ca_gain_check(v, v->nodes[i].id, "get an issuer", &r))
+			continue;
+		if (others == 0)
+			return err_set(e, r.code, "%s", r.why);
+		fprintf(s->err, "Warning: %s.\n", r.why);
+	}
+	return rc;
+}
+
 enum code rotate_run(struct cli_args *a, struct err *e)
 {
 	const char *cluster = a->operands_n > 0 ? a->operands[0] : NULL;
@@ -508,6 +536,8 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 
 	if (rc == E_OK)
 		rc = members(s, cluster, ids, CA_LIST_MAX, &n, e);
+	if (rc == E_OK)
+		rc = check_suspended(s, cluster, n, e);
 	if (rc == E_OK && n == 0 && cluster != NULL &&
 	    (rc = session_view(s, &view, e)) == E_OK)
 		rc = view_check_name(view, "clusters", cluster, e);

@@ -53,6 +53,18 @@ static enum code check_cluster(const struct lost *l, struct err *e)
 	    why.text);
 }
 
+static enum code check_standing(const struct lost *l, struct err *e)
+{
+	if (cli_flag(l->a, "--force") ||
+	    !json_is_true(json_object_get(l->facts, "suspended")))
+		return E_OK;
+	return err_set(e, E_DENIED,
+	    "node %llu is suspended, and would become the only voter. Recover "
+	    "a node that you trust; or, if the suspension was a mistake, add "
+	    "--force and lift it afterwards",
+	    (unsigned long long)l->recovery.node);
+}
+
 static enum code check_keys(const struct lost *l, struct err *e)
 {
 	if (cli_flag(l->a, "--force") || !lost_signs_with_revoked(l))
@@ -123,6 +135,8 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 	if (l->a->form != FORM_JSON)
 		tell(l, found);
 	rc = recovery_check_signer(r, l->s, e);
+	if (rc == E_OK)
+		rc = check_standing(l, e);
 	if (rc == E_OK)
 		rc = check_cluster(l, e);
 	if (rc == E_OK)

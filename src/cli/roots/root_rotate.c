@@ -359,7 +359,8 @@ static enum code end_last_root(struct rotation *r, struct err *e)
 	if (r->gate.force)
 		cutoff_tell(r->a->err, r->s, &end, 1);
 	rotation_tell_effects(r->a->err, v);
-	rc = retire(r, REPLACE, &n, e);
+	if ((rc = retire(r, REPLACE, &n, e)) == E_OK)
+		rc = retire(r, WITHHOLD, &n, e);
 	return rc == E_OK ? withdraw(r, e) : rc;
 }
 
@@ -539,6 +540,17 @@ static enum code begin(struct rotation *r, struct err *e)
 	return rc == E_OK ? say_announced(r, e) : rc;
 }
 
+static void tell_withheld(FILE *f, const struct ca_view *v)
+{
+	const struct ca_issuer *list[SESSION_COMMANDS];
+
+	if (rotation_find_left(v, WITHHOLD, list) > 0)
+		fprintf(f,
+		    "Warning: node %llu (%.*s) is suspended, so the new root "
+		    "does not certify its issuers, and step 3 retires them.\n",
+		    (unsigned long long)list[0]->node, SPAN_ARG(list[0]->name));
+}
+
 /* Steps 2 and 3, from when the new root is active. */
 static enum code complete(struct rotation *r, struct err *e)
 {
@@ -552,8 +564,10 @@ static enum code complete(struct rotation *r, struct err *e)
 		rc = certify_all(r, &n, e);
 	if (rc == E_OK)
 		rc = session_seen(r->s, &v, e);
-	if (rc == E_OK)
+	if (rc == E_OK) {
+		tell_withheld(r->a->err, v);
 		rc = read_begun(r, e); /* this run may have written it */
+	}
 	if (rc == E_OK && (n > 0 || is_repeated(r, v, "2")))
 		return say(r, 2,
 		    "the new root is active and has certified all issuers; the "

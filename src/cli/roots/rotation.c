@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "ca/model/endpoint.h"
+#include "ca/model/standing.h"
 #include "cli/change/change.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/roots/last_issued.h"
@@ -56,6 +57,8 @@ static enum fate fate_of(
 	bool fits = pki_issuer_from_cert(is->cert, &named, NULL) != E_OK ||
 		    issuer_name_permitted(named.name, &plan);
 
+	if (ca_is_suspended(ca_who(v, is->node)))
+		return WITHHOLD;
 	if (v->upstream.certs_n > 0 && is->not_before_s > now_s + NOT_BEGUN_S &&
 	    (!fits || is->not_after_s > v->upstream.not_after_s))
 		return SURPLUS;

@@ -38,6 +38,9 @@ enum fate {
 	/* The chain does not permit its subject, which is in every leaf: a new
 	 * issuer takes over, and it is retired in the last step. */
 	REPLACE,
+	/* Its node is suspended: the new root does not certify it, and it is
+	 * retired in the last step. */
+	WITHHOLD,
 };
 
 /* Who signs below the root before, and lives: up to max of them.  An istiod

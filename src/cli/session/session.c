@@ -16,6 +16,7 @@
 #include "cli/keys/key_uri.h"
 #include "cli/session/root_key.h"
 #include "cli/session/servers_expected.h"
+#include "cli/session/standing.h"
 #include "cli/term/input.h"
 #include "cli/term/terminal.h"
 #include "datadir/pending.h"
@@ -383,7 +384,11 @@ enum code session_keep(struct session *s, json_t *o, struct err *e)
 enum code session_seen(
     struct session *s, const struct ca_view **out, struct err *e)
 {
-	return s->asked && s->supposed == NULL
-		   ? ca_replay_view(s->trust, out, e)
-		   : session_trust(s, out, e);
+	enum code rc;
+
+	if (!s->asked || s->supposed != NULL)
+		return session_trust(s, out, e);
+	if ((rc = ca_replay_view(s->trust, out, e)) == E_OK)
+		*out = standing_view(s, *out);
+	return rc;
 }

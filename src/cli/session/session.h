@@ -51,6 +51,9 @@ struct session {
 	/* Trust as it would be after the commands that wait for an approval
 	 * request.  NULL if none waits.  Borrowed from the draft. */
 	struct ca_replay *supposed;
+	/* For cli/session/standing.h. */
+	struct suspensions suspended;
+	struct ca_view standing;
 	const struct cli_args *args;
 	struct change *change; /* args->change; see cli/change/change.h */
 };
@@ -109,7 +112,7 @@ enum code session_get(struct session *s, const char *path, json_t **out,
 
 /* trust_replay.c: who is trusted, everything acknowledged included: computed
  * here from what was signed, not what a server says.  *out is the session's,
- * until the next call. */
+ * until the next call.  Its suspensions are a node's word at the first call. */
 enum code session_trust(
     struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;
 /* The same; but without a quorum, or where trust has two histories, what is

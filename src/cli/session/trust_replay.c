@@ -13,6 +13,7 @@
 #include "cli/session/servers_expected.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/session.h"
+#include "cli/session/standing.h"
 #include "datadir/datadir.h"
 #include "json/json.h"
 #include "pki/certfile.h"
@@ -310,7 +311,7 @@ static bool root_will_change(const struct ca_view *v)
 	return own != NULL && own->of == CA_BUNDLE_NEXT && own->certs_n > 0;
 }
 
-enum code session_trust(
+static enum code read_trust(
     struct session *s, const struct ca_view **out, struct err *e)
 {
 	json_t *head = NULL;
@@ -346,6 +347,22 @@ enum code session_trust(
 	}
 	json_decref(head);
 	return rc;
+}
+
+/* A revocation or a read goes on if the node does not say who is suspended.
+ * Before a change of trust, checks_run asks again and insists. */
+enum code session_trust(
+    struct session *s, const struct ca_view **out, struct err *e)
+{
+	bool is_first = !s->asked;
+	enum code rc = read_trust(s, out, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (is_first && s->key != NULL && !s->urgent && !s->following)
+		(void)!standing_ask(s, &(struct err){0});
+	*out = standing_view(s, *out);
+	return E_OK;
 }
 
 void session_follow(struct session *s)

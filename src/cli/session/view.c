@@ -123,9 +123,12 @@ static bool is_meant(const json_t *row, const char *word, const char *state)
 	if (is_key_id(output_string(row, "key_id"), word))
 		return true;
 	time_text_s(now, clock_unix_ms() / 1000);
-	return strcmp(output_string(row, "name"), word) == 0 &&
-	       strcmp(has, "revoked") != 0 && strcmp(has, state) != 0 &&
-	       strcmp(output_string(row, "not_after"), now) > 0;
+	if (strcmp(output_string(row, "name"), word) != 0)
+		return false;
+	/* A selection also takes what others renewed of an ended issuer's. */
+	return state[0] == '\0' ||
+	       (strcmp(has, "revoked") != 0 && strcmp(has, state) != 0 &&
+		   strcmp(output_string(row, "not_after"), now) > 0);
 }
 
 enum code view_issuers(json_t *view, const char *word, const char *state,

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "ca/apply/shared.h"
+#include "ca/model/standing.h"
 #include "datadir/internal.h"
 #include "datadir/recovery/certified.h"
 
@@ -249,6 +250,8 @@ enum code offline_describe(
 	json_set(*facts, "node", json_u64(o->id.node_id));
 	json_set(*facts, "last_index", json_u64(store_last_index(o->store)));
 	json_set(*facts, "last_time_ms", json_u64(o->tail.time_ms));
+	json_set(*facts, "suspended",
+	    json_boolean(ca_is_suspended(ca_who(*view, o->id.node_id))));
 	json_set(*facts, "holds", held_keys(*view, o->id.node_id));
 	json_set(*facts, "copies", recovery_copies(*view));
 	return json_failed(*facts) ? err_nomem(e) : E_OK;

@@ -13,6 +13,7 @@
 #include "ca/query/search.h"
 #include "base/text_file.h"
 #include "base/values.h"
+#include "ca/model/standing.h"
 #include "ca/model/words.h"
 #include "front/core/asked.h"
 
@@ -36,7 +37,7 @@ static enum code check_open(
 		    "this protocol is disabled until a profile uses it: "
 		    "quorate profile set NAME --%s%s",
 		    d->id == CA_DOOR_OCSP ? "" : "door ", name);
-	if (!ca_node_has_doors(ca_view_node(x->view, f->ops.id(f->ops.ctx))))
+	if (!ca_node_serves(x->view, f->ops.id(f->ops.ctx)))
 		return err_set(e, E_UNAVAILABLE,
 		    "this node does not issue certificates; try another node");
 	return E_OK;

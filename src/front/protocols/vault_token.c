@@ -12,6 +12,7 @@
 #include "ca/apply/logout.h"
 #include "ca/apply/upgrade.h"
 #include "ca/model/names.h"
+#include "ca/model/standing.h"
 #include "front/protocols/vault.h"
 
 #define TOKEN_PREFIX "qv."
@@ -97,7 +98,7 @@ static json_t *token_claims(
 		    JSON_REJECT_DUPLICATES, NULL);
 	sha256_of(id, buf_span(&text));
 	n = ca_view_node(v, number_of(claims, "node"));
-	if (!ca_node_has_doors(n) ||
+	if (n == NULL || !ca_node_serves(v, n->id) ||
 	    token_input(&input, v, claims, buf_span(&text), NULL) != E_OK ||
 	    !pki_verify(n->api_spki, buf_span(&input), buf_span(&sig))) {
 		json_decref(claims);

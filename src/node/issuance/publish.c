@@ -120,7 +120,7 @@ static enum code render_crls(const struct unlogged *held, const struct ca *ca,
 	uint64_t lead;
 
 	crl_overlay_signed(&o, v, buf_span(&held->crls));
-	lead = suspended_join(&o.view.suspended, &held->suspended, v->applied);
+	lead = suspended_join(&o.view.suspended, &held->suspended, v);
 	lead += offline_lead(&o.view);
 	at->age.unlogged = lead;
 	for (size_t i = 0; i < o.view.links_n; i++)
@@ -410,9 +410,10 @@ bool publish_keeps(struct node *n)
 /* A suspended node would keep its own issuers' real CRLs in the ConfigMaps. */
 static bool comes_before(const struct node *n, uint64_t id, uint64_t than)
 {
-	bool suspended = suspended_node(n, id);
+	bool trusted = suspended_grants(n, id, CA_IS_TRUSTED);
 
-	return suspended == suspended_node(n, than) ? id < than : !suspended;
+	return trusted == suspended_grants(n, than, CA_IS_TRUSTED) ? id < than
+								   : trusted;
 }
 
 /* Of a cluster's nodes the first that is heard of writes and signs: all see the
@@ -442,7 +443,7 @@ static void tell_others(const struct node *n, const struct ca_node *self)
 		const struct ca_node *one = &n->view->nodes[i];
 
 		if (!one->removed && one->has_issuer &&
-		    !suspended_node(n, one->id) && one->api_port == n->datadir.config.port_https &&
+		    suspended_grants(n, one->id, CA_IS_TRUSTED) && one->api_port == n->datadir.config.port_https &&
 		    !span_eq(one->cluster, self->cluster))
 			buf_printf(&hosts, "%.*s\n",
 			    (int)one->api_addresses[0].len,

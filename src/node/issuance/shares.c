@@ -51,7 +51,8 @@ static bool share(struct node *n, const struct ca_issuer *is, bool *tried)
 			   : n->view->nodes[i - 1].id;
 
 		if (!ca_share_due(n->view, is, n->id, to, now_s) ||
-		    peers_shunned(n, to))
+		    peers_shunned(n, to) ||
+		    ca_is_suspended(suspended_who(n, to)))
 			continue;
 		*tried = true;
 		if (shared_key_open(n, is) && propose(n, is, to))

@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
-#include "ca/model/heirs.h"
 #include "node/core/node.h"
 #include "node/core/peers.h"
 #include "node/core/self.h"
@@ -66,6 +65,7 @@ void members_report(struct node *n, const struct raft_status *st,
 
 	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n; i++) {
 		const struct ca_node *one = &n->view->nodes[i];
+		const struct ca_who who = suspended_who(n, one->id);
 		struct front_member *m = &out->members[out->members_n];
 
 		if (out->members_n == max)
@@ -88,8 +88,8 @@ void members_report(struct node *n, const struct raft_status *st,
 		m->may_issue_until_ms = windows_until_ms(n, one->id);
 		m->last_expiry_ms =
 		    one->removed ? windows_last_expiry_ms(n, one->id) : 0;
-		m->restored = ca_last_heir(n->view, one->id) != one->id;
-		m->suspended = suspended_node(n, one->id);
+		m->restored = who.standing == CA_RESTORED;
+		m->suspended = ca_is_suspended(who);
 		m->restorable = one->removed ? RESTORABLE_KINDS
 					     : key_copies_judge(n, one,
 						   &m->source, &m->has_source);

@@ -182,6 +182,8 @@ static void fill_crls(const struct node *n, struct front_status *out)
 		to->entries = c->entries;
 		to->signed_index = c->signed_index;
 		to->due = c->number == 0 || c->dirty_index > c->content_index;
+		to->suspended = ca_is_suspended(suspended_who(n, is->node));
+		to->confirmed = to->suspended && suspended_is_confirmed(n, c);
 	}
 }
 

@@ -11,5 +11,8 @@ struct node;
 void suspended_report(struct node *n, struct front_status *out);
 void suspended_alarm(const struct node *n, const struct suspension *one,
     char *text, size_t size);
+/* Could this CRL take the place of the void one, if the suspension of its node
+ * were lifted? */
+bool suspended_is_confirmed(const struct node *n, const struct ca_crl *c);
 
 #endif

@@ -40,14 +40,15 @@ void suspended_copy(struct node *n, struct suspensions *out)
 }
 
 size_t suspended_join(
-    struct suspensions *all, const struct suspensions *journal, uint64_t index)
+    struct suspensions *all, const struct suspensions *journal, const struct ca_view *v)
 {
 	size_t added = 0;
 
 	for (size_t i = 0; i < journal->n; i++) {
 		struct suspension one = journal->v[i];
 
-		if ((one.index != 0 && one.index <= index) ||
+		one.node = ca_who(v, one.node).now;
+		if ((one.index != 0 && one.index <= v->applied) ||
 		    suspensions_find(all, one.node) != NULL)
 			continue;
 		one.index = 0;
@@ -59,15 +60,20 @@ size_t suspended_join(
 void suspended_now(const struct node *n, struct suspensions *out)
 {
 	*out = n->view->suspended;
-	(void)suspended_join(out, &n->offline.suspended, n->view->applied);
+	(void)suspended_join(out, &n->offline.suspended, n->view);
 }
 
-bool suspended_node(const struct node *n, uint64_t node)
+struct ca_who suspended_who(const struct node *n, uint64_t node)
 {
 	struct suspensions all;
 
 	suspended_now(n, &all);
-	return suspensions_find(&all, node) != NULL;
+	return ca_who_among(n->view, &all, node);
+}
+
+bool suspended_grants(const struct node *n, uint64_t node, enum ca_right right)
+{
+	return ca_has_right(suspended_who(n, node), right);
 }
 
 bool suspended_here(const struct node *n, const struct ca_issuer *is)

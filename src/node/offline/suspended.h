@@ -15,16 +15,17 @@ bool suspended_follow(struct node *n);
 /* The journal's, for suspended_join.  Any thread, which must call it before it
  * reads the state. */
 void suspended_copy(struct node *n, struct suspensions *out);
-/* Adds those of the journal that a state at that index may lack, with the index
- * 0.  Returns how many there are.  Any thread. */
+/* Adds those of the journal that the view may lack, with the index 0.
+ *  Returns how many there are.  Any thread. */
 size_t suspended_join(
-    struct suspensions *all, const struct suspensions *journal, uint64_t index);
+    struct suspensions *all, const struct suspensions *journal, const struct ca_view *v);
 
 /* Those that are in force now.  The node must have a state. */
 void suspended_now(const struct node *n, struct suspensions *out);
 /* Do this node's proxies refuse that issuer?  NULL is fine. */
 bool suspended_here(const struct node *n, const struct ca_issuer *is);
-/* Is that node among those of suspended_now, whoever judges? */
-bool suspended_node(const struct node *n, uint64_t node);
+/* The standing of a node under those, and whether it has that right. */
+struct ca_who suspended_who(const struct node *n, uint64_t node);
+bool suspended_grants(const struct node *n, uint64_t node, enum ca_right right);
 
 #endif

@@ -236,7 +236,7 @@ void key_copies_close(struct node *n)
 	buf_free(&n->key_copies.own);
 }
 
-/* Every member must have them, because an heir takes the first copy that it
+/* Every trusted member must have them, because an heir takes the first copy that it
  * gets. */
 enum code key_copies_confirm(struct node *n, bool *waits, struct err *e)
 {
@@ -249,8 +249,8 @@ enum code key_copies_confirm(struct node *n, bool *waits, struct err *e)
 	for (size_t i = 0; i < n->view->nodes_n; i++) {
 		const struct ca_node *one = &n->view->nodes[i];
 
-		if (one->removed || one->id == n->id ||
-		    has_own(n, peers_find(n, one->id)))
+		if (!suspended_grants(n, one->id, CA_IS_TRUSTED) ||
+		    one->id == n->id || has_own(n, peers_find(n, one->id)))
 			continue;
 		if (!peers_is_heard(n, one->id))
 			return err_set(e, E_UNAVAILABLE,
@@ -282,7 +282,8 @@ void key_copies_tell(struct node *n, struct peer *p, struct wire_status *s)
 	if (c->own.len == 0)
 		return;
 	s->copy_sum = span_of(c->sum, SHA256_LEN);
-	if (p->copy.told && !has_own(n, p) && peers_is_heard(n, p->id)) {
+	if (p->copy.told && !has_own(n, p) && peers_is_heard(n, p->id) &&
+	    suspended_grants(n, p->id, CA_IS_TRUSTED)) {
 		s->copy = buf_span(&c->own);
 		s->copy_revision = p->copy.own_revision + 1;
 	}
@@ -338,7 +339,8 @@ static enum restorable judge_own(
 		return RESTORABLE_KEY_ON_VOLUME;
 	*has_source = key_copy_read(source, buf_span(&c->own), NULL) == E_OK;
 	for (size_t i = 0; i < n->peers_n; i++)
-		if (has_own(n, &n->peers[i]))
+		if (has_own(n, &n->peers[i]) &&
+		    suspended_grants(n, n->peers[i].id, CA_IS_TRUSTED))
 			return RESTORABLE_YES;
 	return RESTORABLE_NO_COPY;
 }
@@ -362,11 +364,13 @@ static enum restorable judge_peer(
 							 : RESTORABLE_YES;
 }
 
-static bool is_only_voter(const struct ca_view *v, const struct ca_node *one)
+static bool is_only_voter(const struct node *n, const struct ca_node *one)
 {
+	const struct ca_view *v = n->view;
+
 	for (size_t i = 0; i < v->nodes_n; i++)
-		if (v->nodes[i].member == CA_MEMBER_VOTER &&
-		    !v->nodes[i].removed && v->nodes[i].id != one->id)
+		if (v->nodes[i].id != one->id &&
+		    suspended_grants(n, v->nodes[i].id, CA_COUNTS_AS_VOTER))
 			return false;
 	return true;
 }
@@ -379,9 +383,9 @@ enum restorable key_copies_judge(struct node *n, const struct ca_node *one,
 	*has_source = false;
 	if (!is_on(n))
 		return RESTORABLE_OFF;
-	if (suspended_node(n, one->id))
+	if (ca_is_suspended(suspended_who(n, one->id)))
 		return RESTORABLE_SUSPENDED;
-	if (is_only_voter(n->view, one))
+	if (is_only_voter(n, one))
 		return RESTORABLE_ONLY_VOTER;
 	if (one->has_issuer)
 		r = one->id == n->id
@@ -406,7 +410,8 @@ void key_copies_hand_out(void *ctx, const struct ca_view *v,
 	struct buf file = {0};
 	char name[NAME_SIZE];
 
-	if (heir->heir_of != 0 && !heir->removed &&
+	if (heir->heir_of != 0 &&
+	    ca_has_right(ca_who(v, heir->id), CA_IS_TRUSTED) &&
 	    atomic_load(&n->key_copies.may_hand_out) &&
 	    read_file(n->dir, name_of(name, v, heir->id), &held, &file, &copy,
 		NULL) == E_OK &&

@@ -357,6 +357,6 @@ enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
 	(void)n, (void)for_approval;
 	return commands->kind == CA_ADMIN_SET_NODE && gone->removed &&
 		       !commands->force
-		   ? left_without_node(s, gone->id, e)
+		   ? left_without_node(s, &(struct ca_view){0}, gone->id, e)
 		   : E_OK;
 }

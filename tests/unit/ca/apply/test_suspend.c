@@ -220,8 +220,8 @@ TEST(only_a_suspended_node_of_the_same_cluster_accepts_a_suspended_one)
 	    {1, 2, false},
 	    {1, 3, true}, /* of the same cluster, but not suspended */
 	    {1, 4, true}, /* suspended, but of another cluster */
-	    {1, 9, true}, /* suspended, but not in the view */
-	    {9, 1, true},
+	    {1, 9, true}, /* not in the view */
+	    {9, 1, false},
 	    {3, 4, false},
 	};
 	struct ca_node nodes[] = {{.id = 1, .cluster = S("east")},

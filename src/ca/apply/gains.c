@@ -1,0 +1,105 @@
+#include "ca/apply/gains.h"
+
+#include "ca/apply/custody.h"
+#include "ca/internal.h"
+#include "ca/model/standing.h"
+
+/* Each command has its own refusal for a node that is no member. */
+bool ca_gain_check(const struct ca_view *v, uint64_t node, const char *what,
+    struct ca_result *out)
+{
+	const struct ca_who who = ca_who(v, node);
+
+	return !ca_has_right(who, CA_IS_MEMBER) ||
+	       ca_has_right(who, CA_IS_TRUSTED) ||
+	       forbid(out, CA_CONFLICT,
+		   "node %llu (%.*s) is suspended, so it cannot %s; remove "
+		   "it, or lift the suspension first",
+		   (unsigned long long)node, SPAN_ARG(who.node->cluster), what);
+}
+
+/* A custody replaces the former one, whose holders are no gain. */
+static bool check_custody(
+    const struct ca_view *v, const struct ca_custody *c, struct ca_result *out)
+{
+	const struct ca_custody *had =
+	    ca_custody_of(v, ca_view_issuer(v, c->issuer));
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		uint64_t id = v->nodes[i].id;
+		bool gains = (c->first == id && had->first != id) ||
+			     (ca_custody_wrap(c, id) != NULL &&
+				 ca_custody_wrap(had, id) == NULL);
+
+		if (gains &&
+		    !ca_gain_check(v, id, "get the shared issuer's key", out))
+			return false;
+	}
+	return true;
+}
+
+/* A cluster that has a trusted node again is no longer the thief's. */
+static bool check_cluster_key(
+    const struct ca_view *v, struct span cluster, struct ca_result *out)
+{
+	uint64_t member = 0;
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		const struct ca_who who = ca_who(v, v->nodes[i].id);
+
+		if (!span_eq(v->nodes[i].cluster, cluster))
+			continue;
+		if (ca_has_right(who, CA_IS_TRUSTED))
+			return true;
+		if (ca_has_right(who, CA_IS_MEMBER))
+			member = v->nodes[i].id;
+	}
+	return ca_gain_check(v, member, "have a CA in its cluster", out);
+}
+
+/* Without a default, so that the compiler asks about a new command. */
+bool ca_gains_check(
+    const struct ca_view *v, const struct ca_admin *c, struct ca_result *out)
+{
+	switch (c->kind) {
+	case CA_ADMIN_SET_NODE:
+		return c->u.set_node.removed ||
+		       ca_gain_check(v, c->u.set_node.id, "get new keys", out);
+	case CA_ADMIN_ADD_ISSUER:
+		return ca_gain_check(
+		    v, c->u.add_issuer.node, "get an issuer", out);
+	case CA_ADMIN_SET_CUSTODY:
+		return check_custody(v, &c->u.set_custody, out);
+	case CA_ADMIN_DELEGATE:
+		return check_cluster_key(v, c->u.delegate.cluster, out);
+	case CA_ADMIN_SET_CLUSTER:
+		return ca_gain_check(v, c->u.set_cluster.keys_node,
+		    "report service-account signing keys", out);
+	case CA_ADMIN_SET_TRUST_BUNDLE:
+		return ca_gain_check(v, c->u.set_trust_bundle.endpoint.node,
+		    "fetch a bundle for the others", out);
+	case CA_ADMIN_RESTORE:
+		return ca_gain_check(
+		    v, c->u.restore.survivor, "go on alone", out);
+	case CA_ADMIN_SET_ADDRESS: /* the quorum for a lift may need it */
+	case CA_ADMIN_SET_POLICY:
+	case CA_ADMIN_CREATE_JOIN_TOKEN:
+	case CA_ADMIN_SET_OPERATOR:
+	case CA_ADMIN_REVOKE:
+	case CA_ADMIN_RETIRE_ISSUER:
+	case CA_ADMIN_REVOKE_ISSUER:
+	case CA_ADMIN_LIFT_BLOCK:
+	case CA_ADMIN_SET_ROOT_CRL:
+	case CA_ADMIN_SHUN:
+	case CA_ADMIN_SET_PROFILE:
+	case CA_ADMIN_SET_ROOT:
+	case CA_ADMIN_SET_LEVEL:
+	case CA_ADMIN_SET_UPSTREAM:
+	case CA_ADMIN_IMPORT:
+	case CA_ADMIN_FORMER_ISSUER:
+	case CA_ADMIN_ACKNOWLEDGE:
+	case CA_ADMIN_SUSPEND:
+	case CA_ADMIN_LIFT_SUSPENSION: break;
+	}
+	return true;
+}

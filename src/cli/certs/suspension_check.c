@@ -1,0 +1,201 @@
+#include "cli/certs/suspension_check.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "ca/model/heirs.h"
+#include "ca/model/standing.h"
+#include "cli/certs/suspension.h"
+#include "cli/change/patience.h"
+#include "cli/session/standing.h"
+#include "cli/session/view.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+#include "json/suspension.h"
+#include "wire/wire.h"
+
+#define CONFIRM_S 10 /* for a running node to sign its next CRL */
+
+struct facts {
+	const struct ca_admin *c;
+	const struct ca_view *v; /* with the suspensions */
+	json_t *status;
+};
+
+static enum code ask(struct session *s, struct facts *f, struct err *e)
+{
+	enum code rc = session_get(s, "/v1/status", &f->status, e);
+
+	if (rc != E_OK || (rc = ca_replay_view(s->trust, &f->v, e)) != E_OK)
+		return rc;
+	standing_take(s, f->status);
+	f->v = standing_view(s, f->v);
+	return E_OK;
+}
+
+static bool is_reachable(const struct facts *f, uint64_t node)
+{
+	return json_is_true(
+	    json_object_get(view_status_row(f->status, node), "reachable"));
+}
+
+/* ---- A suspension ---- */
+
+static enum code check_remaining(const struct facts *f, struct err *e)
+{
+	for (size_t i = 0; i < f->v->issuers_n; i++) {
+		const struct ca_issuer *is = &f->v->issuers[i];
+
+		if (ca_issuer_signs(f->v, is, clock_unix_ms() / 1000) &&
+		    !ca_issuer_doors_only(is) &&
+		    !suspension_names(f->v, f->c, is->node) &&
+		    ca_has_right(ca_who(f->v, is->node), CA_IS_TRUSTED))
+			return E_OK;
+	}
+	return err_set(e, E_CONFLICT,
+	    "no other node would be left to issue certificates and to "
+	    "enforce the suspension; see docs/runbooks/compromised-node.md");
+}
+
+static enum code check_silent(const struct facts *f, struct err *e)
+{
+	for (size_t i = 0; i < f->v->nodes_n; i++) {
+		const struct ca_node *n = &f->v->nodes[i];
+
+		if (suspension_names(f->v, f->c, n->id) &&
+		    is_reachable(f, n->id) &&
+		    ca_has_right(ca_who(f->v, n->id), CA_IS_TRUSTED))
+			return err_set(e, E_CONFLICT,
+			    "node %llu (%.*s) is running, and keeps giving "
+			    "pods certificates that other clusters would "
+			    "refuse; if it is stolen, add --force",
+			    (unsigned long long)n->id, SPAN_ARG(n->cluster));
+	}
+	return E_OK;
+}
+
+/* ---- A lift ---- */
+
+/* The node that a trust entry removes, if the lift names it; otherwise 0. */
+static enum code removed_by(const struct facts *f,
+    const struct ca_trust_entry *t, uint64_t *node, struct err *e)
+{
+	struct ca_entry *en = malloc(sizeof(*en));
+	struct wire_memory *mem = NULL;
+	enum code rc;
+
+	if (en == NULL)
+		return err_nomem(e);
+	rc = wire_entry_decode(t->raw, en, &mem, e);
+	for (size_t i = 0;
+	     rc == E_OK && en->kind == CA_ADMIN && i < en->u.admin.commands_n;
+	     i++) {
+		uint64_t one = ca_removed_by(&en->u.admin.commands[i]);
+
+		if (one != 0 && suspension_names(f->v, f->c, one))
+			*node = one;
+	}
+	wire_free(mem);
+	free(en);
+	return rc;
+}
+
+/* A removal confirms the theft, and the lift's signers did not know of it. */
+static enum code check_not_removed(
+    const struct session *s, const struct facts *f, struct err *e)
+{
+	struct ca_trust_entry t = {.index = f->c->u.suspend.index};
+	uint64_t node = 0;
+	enum code rc = E_OK;
+
+	while (rc == E_OK && node == 0)
+		if ((rc = ca_trust_next(
+			 ca_replay_state(s->trust), t.index, &t, e)) == E_OK)
+			rc = removed_by(f, &t, &node, e);
+	if (node != 0)
+		return err_set(e, E_CONFLICT,
+		    "node %llu was removed after this lift was requested. If "
+		    "its suspension was a mistake even so, request the lift "
+		    "again with --node %llu",
+		    (unsigned long long)node, (unsigned long long)node);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+/* Release 1.3 does not say, so there the node must run or have no window. */
+static bool is_confirmed(
+    const struct facts *f, const json_t *crl, uint64_t node)
+{
+	const json_t *said = json_object_get(crl, "confirmed");
+
+	if (said != NULL)
+		return json_is_true(said);
+	return is_reachable(f, node) ||
+	       json_is_null(json_object_get(
+		   view_status_row(f->status, node), "may_issue_until"));
+}
+
+/* Only the void CRL refuses what was revoked while its node was away, whether
+ * or not the log has that certificate.  *runs: that node is heard. */
+static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
+{
+	const json_t *crl;
+	size_t i;
+
+	json_array_foreach(json_object_get(f->status, "crls"), i, crl)
+	{
+		const json_t *row = json_suspension_of_issuer(
+		    f->status, output_string(crl, "key_id"));
+		uint64_t node = output_number(row, "node");
+		bool due = json_is_true(json_object_get(crl, "due"));
+		bool member = ca_has_right(ca_who(f->v, node), CA_IS_MEMBER);
+
+		if (row == NULL || output_number(crl, "number") == 0 ||
+		    !suspension_names(f->v, f->c, node) ||
+		    (!due && is_confirmed(f, crl, node)))
+			continue;
+		*runs = member && is_reachable(f, node);
+		return err_set(e, E_CONFLICT,
+		    "the CRL of node %llu (%.63s) %s, which proxies would "
+		    "accept again: %s, or add --force",
+		    (unsigned long long)node, output_string(row, "cluster"),
+		    due ? "lacks revoked certificates"
+			: "may lack revoked certificates that it issued offline",
+		    member ? "let that node run and sign it first"
+			   : "that node is removed, so revoke its issuers "
+			     "instead");
+	}
+	return E_OK;
+}
+
+static enum code await_listed(struct session *s, struct facts *f, struct err *e)
+{
+	struct patience p;
+	bool runs = false;
+	enum code rc;
+
+	patience_begin(&p, NULL, CONFIRM_S, clock_mono_ms());
+	while ((rc = check_listed(f, &runs, e)) == E_CONFLICT && runs &&
+	       patience_wait(&p, (struct backlog){0}, s->err) &&
+	       (rc = ask(s, f, e)) == E_OK)
+		;
+	terminal_waited();
+	return rc;
+}
+
+enum code suspension_check(
+    struct session *s, const struct ca_admin *c, struct err *e)
+{
+	struct facts f = {.c = c};
+	enum code rc;
+
+	if (!suspension_is(c))
+		return E_OK;
+	if ((rc = ask(s, &f, e)) != E_OK)
+		return rc;
+	if (c->kind == CA_ADMIN_SUSPEND) {
+		rc = check_remaining(&f, e);
+		return rc != E_OK || c->force ? rc : check_silent(&f, e);
+	}
+	rc = check_not_removed(s, &f, e);
+	return rc != E_OK || c->force ? rc : await_listed(s, &f, e);
+}
