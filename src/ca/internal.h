@@ -4,6 +4,7 @@
 
 #include "ca/ca.h"
 #include "ca/model/covers.h"
+#include "ca/model/descent.h"
 #include "ca/model/names.h"
 
 #define LOG_OF "/quorate" /* behind the trust domain: the log's name */
@@ -70,6 +71,7 @@ struct ca {
 	struct sha256 kept_effect;
 	struct buf row; /* scratch, reused */
 	struct buf pod; /* of a renewal's parent */
+	struct descent descent; /* of that renewal */
 };
 
 /* rows.c: what a row holds.  One function a kind of row, for row_write, which
@@ -111,6 +113,8 @@ struct record_row {
 	struct span issuer, parent;      /* parent: may be empty */
 	struct span pod;                 /* for holders_read; may be empty */
 	struct span profile;             /* of a door; or empty */
+	struct span descent;             /* see ancestors_descent */
+	bool has_descent;
 	uint64_t not_after_s;
 	bool long_lived; /* of a shared issuer: ca/state/long_lived.h */
 	/* TRUST: it changed who is trusted; ACT: operators ordered something
@@ -316,6 +320,9 @@ enum code oldest_alive(const struct ca *ca, uint64_t since_ms, uint64_t more_s,
 /* Revokes the certificate of a CRL's entry, and its renewals. */
 enum code revoke_listed(
     struct ca *ca, const struct ca_revoked *entry, struct err *e) MUST_CHECK;
+/* Keeps the entry of a certificate that has no record on its issuer's CRLs. */
+enum code revoke_unlogged(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+    const struct ca_revoked *entry, uint64_t until_s, struct err *e) MUST_CHECK;
 enum code apply_lift(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *lift, struct ca_result *out,
     struct err *e) MUST_CHECK;
@@ -413,6 +420,9 @@ struct late_row {
 	enum ca_revoke_by by;
 	struct span what;
 	uint64_t next, dense;
+	/* Level 10: not 0 if it sweeps for the descendants of select's issuers.
+	 */
+	uint64_t descendants;
 };
 /* What ended before this time covers no valid certificate of any journal. */
 uint64_t cover_horizon_ms(const struct ca_view *v, uint64_t now_ms);
@@ -532,6 +542,9 @@ enum code issue_again(struct ca *ca, const struct ca_entry *en,
 /* trust.c */
 admin_fn trust_delegate, trust_retire_issuer, trust_revoke_issuer,
     trust_set_root_crl, trust_set_bundle;
+/* As trust_revoke_issuer without the root's CRL.  Only for a preview. */
+enum code trust_foresee_revocation(struct ca *ca, const struct ca_admin *c,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 /* Does that root's CRL list each issuer that was revoked and would live? */
 bool root_crl_lists(const struct ca *ca, const struct ca_view *v,
     struct span crl, struct span root, struct ca_result *out);

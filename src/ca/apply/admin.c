@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "ca/apply/address.h"
+#include "ca/apply/cover.h"
 #include "ca/apply/custody.h"
 #include "ca/apply/gains.h"
 #include "ca/apply/key_place.h"
@@ -411,6 +412,8 @@ static enum code run_commands(struct ca *ca, const struct ca_envelope *env,
 		return rc;
 	held = ca_view_ref(ca->view);
 	rc = run_each(ca, env, out, e);
+	if (rc == E_OK && !refused(out))
+		rc = sweep_descendants(ca, env, out, e);
 	if (rc == E_OK && !refused(out) &&
 	    ca_changes_trust(env->commands[0].kind))
 		rc = oversight_watch(ca, was, env, e);

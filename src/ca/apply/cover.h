@@ -53,6 +53,10 @@ enum code cover_known(const struct ca *ca, const struct record_row *row,
  * It does one portion, and leaves the rest to sweep_go_on. */
 enum code sweep_begin(struct ca *ca, const struct cover *c,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* Level 10: the same for what descends from the issuers that the envelope has
+ * just revoked or suspended.  It is never refused for its size. */
+enum code sweep_descendants(struct ca *ca, const struct ca_envelope *env,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 /* For how long after a certificate's expiry a sweep for this selection takes
  * its renewals.  0: with a quorum the selection needs no sweep. */
 uint64_t sweep_reach_s(

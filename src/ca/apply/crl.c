@@ -533,18 +533,20 @@ static enum code take_signature(struct ca *ca, const struct ca_issuer *is,
 }
 
 /* The node signs only once its journal is merged.  An entry of its offline CRL
- * that is still not revoked is then from a revocation that the log refused. */
+ * that is still not revoked is then from a revocation that the log refused, or
+ * from a journal that was lost. */
 static enum code succeed_offline(struct ca *ca, const struct ca_issuer *is,
     struct ca_crl *c, struct span signature, struct ca_result *out,
     struct err *e)
 {
+	const uint64_t until_s = c->next_s;
 	struct crl_rows listed = {0};
 	enum code rc = ca_crl_add_signed(ca, c, &listed, e);
 
 	if (rc == E_OK)
 		rc = take_signature(ca, is, c, signature, out, e);
 	if (rc == E_OK && !refused(out))
-		rc = offline_crl_adopt(ca, c->issuer, &listed, e);
+		rc = offline_crl_adopt(ca, c->issuer, &listed, until_s, e);
 	free(listed.v);
 	return rc;
 }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/network.h"
+#include "ca/apply/ancestors.h"
 #include "ca/apply/gains.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/shared.h"
@@ -32,6 +33,7 @@ struct issuing {
 	struct ca_result *out;
 	uint64_t now_ms, token_ms;
 	struct span pod; /* the holders, the parent's for a renewal */
+	struct record_row lineage; /* only a renewal's parent and descent */
 };
 
 /* With its length before it: what is cut elsewhere is not the same. */
@@ -410,6 +412,33 @@ static bool parent_is_suspended(
 				 is->node, s->proposer);
 }
 
+/* anew: what the client can do instead. */
+static enum code check_parent_trust(struct issuing *s,
+    const struct record_row *parent, const char *anew, struct err *e)
+{
+	bool is_ended;
+	enum code rc = parent_revoked(s, parent, e);
+
+	if (rc == E_OK)
+		return refuse(s->out, CA_PARENT_REVOKED,
+		    "the presented certificate is revoked: %s", anew);
+	if (rc != E_NOTFOUND)
+		return rc;
+	if (parent_is_suspended(s, parent))
+		return refuse(s->out, CA_PARENT_REVOKED,
+		    "the issuer of the presented certificate is suspended: %s",
+		    anew);
+	s->lineage.issuer = span_of(s->i->issuer, CA_KEY_ID_LEN);
+	s->lineage.parent = span_of(s->i->parent, CA_SERIAL_LEN);
+	rc = ancestors_note(s->ca, s->v, &s->lineage, &is_ended, e);
+	if (rc == E_OK && is_ended)
+		return refuse(s->out, CA_PARENT_REVOKED,
+		    "the presented certificate descends from a revoked or "
+		    "suspended issuer: %s",
+		    anew);
+	return rc;
+}
+
 /* Its first token was bound to no pod, in a namespace that is still for VMs. */
 static bool is_vm(const struct issuing *s, const struct record_row *row)
 {
@@ -508,16 +537,9 @@ static enum code check_parent(struct issuing *s, struct err *e)
 		    "the presented certificate was not issued by this CA");
 	if (rc != E_OK)
 		return rc;
-	rc = parent_revoked(s, &parent, e);
-	if (rc == E_OK)
-		return refuse(s->out, CA_PARENT_REVOKED,
-		    "the presented certificate is revoked: %s", anew);
-	if (rc != E_NOTFOUND)
+	if ((rc = check_parent_trust(s, &parent, anew, e)) != E_OK ||
+	    refused(s->out))
 		return rc;
-	if (parent_is_suspended(s, &parent))
-		return refuse(s->out, CA_PARENT_REVOKED,
-		    "the issuer of the presented certificate is suspended: %s",
-		    anew);
 	/* Then its revocation may have left the state again. */
 	if (parent.not_after_s < s->now_ms / 1000)
 		return refuse(s->out, CA_NOT_ALLOWED,
@@ -767,8 +789,9 @@ enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,
 	issue_fill_row(row, s.i);
 	row->token_ms = s.token_ms;
 	row->pod = s.pod;
-	if (s.i->has_parent)
-		row->parent = span_of(s.i->parent, CA_SERIAL_LEN);
+	row->parent = s.lineage.parent;
+	row->descent = s.lineage.descent;
+	row->has_descent = s.lineage.has_descent;
 	row->long_lived = ca_is_shared(s.issuer);
 	return row->long_lived ? long_lived_count(ca, e) : E_OK;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/apply/ancestors.h"
 #include "ca/apply/block.h"
 #include "ca/apply/cover.h"
 #include "ca/apply/offline.h"
@@ -136,7 +137,7 @@ enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
 	const struct ca_issuer *is;
 	const struct ca_view *v;
 	enum ca_reason reason = CA_REASON_UNSPECIFIED;
-	bool noted;
+	bool noted, is_ended;
 	enum code rc;
 
 	if ((rc = view_current(ca, &v, e)) != E_OK ||
@@ -151,9 +152,15 @@ enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
 	issue_fill_row(row, i);
 	if (row->identity.len == 0) /* no revocation takes it */
 		return E_OK;
+	if ((rc = ancestors_note(ca, v, row, &is_ended, e)) != E_OK)
+		return rc;
 	noted = ca->meta.time_ms <= v->merged_ms;
 	rc = cover_find(ca, v, i, row->pod,
 	    parent.serial.len != 0 ? &parent : NULL, &reason, e);
+	if (rc == E_NOTFOUND && is_ended) {
+		reason = DESCENT_REASON;
+		rc = E_OK;
+	}
 	if (rc == E_OK)
 		rc = cover_revoke(ca, row, reason, out, e);
 	if (rc == E_OK || rc == E_NOTFOUND)

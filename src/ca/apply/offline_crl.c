@@ -182,6 +182,97 @@ enum code ca_offline_crl_judge(const struct ca *ca, const struct ca_view *v,
 
 /* ---- In the log ---- */
 
+/* E_OK: the entry is of a certificate that may be valid, and the state does not
+ * revoke it.  Else E_NOTFOUND. */
+static enum code is_missed(const struct ca *ca, const uint8_t *issuer,
+    const struct ca_revoked *r, uint64_t until_s, bool *logged, struct err *e)
+{
+	struct record_row row;
+	struct ca_revoked had;
+	enum code rc = record_row_by_serial(
+	    ca, span_of(r->serial, CA_SERIAL_LEN), &row, e);
+
+	*logged = rc == E_OK;
+	if (rc == E_OK && span_eq(row.issuer, span_of(issuer, CA_KEY_ID_LEN)))
+		until_s = row.not_after_s;
+	else if (rc != E_NOTFOUND || ca->meta.level < CA_LEVEL_1_4)
+		return rc == E_OK ? E_NOTFOUND : rc;
+	if (until_s < ca->meta.time_ms / 1000)
+		return E_NOTFOUND;
+	rc = ca_revoked_get(ca, issuer, r->serial, &had, e);
+	return rc == E_OK ? E_NOTFOUND : rc == E_NOTFOUND ? E_OK : rc;
+}
+
+enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+    const struct crl_rows *listed, uint64_t until_s, struct err *e)
+{
+	for (size_t i = 0; i < listed->n; i++) {
+		const struct ca_revoked *r = &listed->v[i];
+		bool logged;
+		enum code rc = is_missed(ca, issuer, r, until_s, &logged, e);
+
+		if (rc == E_OK)
+			rc = logged
+				 ? revoke_listed(ca, r, e)
+				 : revoke_unlogged(ca, issuer, r, until_s, e);
+		if (rc != E_OK && rc != E_NOTFOUND)
+			return rc;
+	}
+	return E_OK;
+}
+
+/* E_OK with all of its entries, which the caller frees also otherwise.  The
+ * CRL must have one of the numbers that a restore has skipped. */
+static enum code read_missed(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl, struct crl_rows *rows, struct err *e)
+{
+	const struct ca_crl *logged = ca_view_crl(v, crl->issuer->key_id);
+	const struct ca_node *owner = ca_view_node(v, crl->issuer->node);
+	enum code rc;
+	bool unused;
+
+	if (v->level < CA_LEVEL_1_4 || owner == NULL || owner->heir_of == 0 ||
+	    crl->facts.number > logged->skipped ||
+	    crl->facts.number >= logged->number ||
+	    crl->facts.next_s > logged->next_s ||
+	    crl->facts.entries > CA_OFFLINE_CRL_ROWS_MAX)
+		return E_NOTFOUND;
+	if ((rc = ca_crl_add_entries(ca, crl->tbs, rows, e)) != E_OK)
+		return rc;
+	rc = E_NOTFOUND;
+	for (size_t i = 0; i < rows->n && rc == E_NOTFOUND; i++)
+		rc = is_missed(ca, crl->issuer->key_id, &rows->v[i],
+		    crl->facts.next_s, &unused, e);
+	return rc;
+}
+
+/* After an error, the CRL is kept for another look. */
+bool ca_offline_crl_is_missed(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl)
+{
+	struct crl_rows rows = {0};
+	enum code rc = read_missed(ca, v, crl, &rows, NULL);
+
+	free(rows.v);
+	return rc != E_NOTFOUND;
+}
+
+static enum code take_missed(struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl, struct ca_result *out, struct err *e)
+{
+	uint8_t issuer[CA_KEY_ID_LEN]; /* the view lasts until the next write */
+	struct crl_rows rows = {0};
+	enum code rc = read_missed(ca, v, crl, &rows, e);
+
+	memcpy(issuer, crl->issuer->key_id, sizeof(issuer));
+	if (rc == E_OK)
+		rc = offline_crl_adopt(ca, issuer, &rows, crl->facts.next_s, e);
+	else if (rc == E_NOTFOUND)
+		rc = refuse(out, CA_REPEATED, "%s", "");
+	free(rows.v);
+	return rc;
+}
+
 enum code apply_offline_crl(
     struct ca *ca, struct span der, struct ca_result *out, struct err *e)
 {
@@ -200,28 +291,9 @@ enum code apply_offline_crl(
 	case E_OK:
 		return crl_replace(
 		    ca, crl.issuer->key_id, &crl.facts, crl.tbs, e);
-	case E_EXISTS: return refuse(out, CA_REPEATED, "%s", "");
+	case E_EXISTS: return take_missed(ca, v, &crl, out, e);
 	case E_NOTFOUND:
 	case E_DENIED: return refuse(out, CA_NOT_ALLOWED, "%.190s", why.text);
 	default: return err_set(e, rc, "%s", why.text);
 	}
-}
-
-enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
-    const struct crl_rows *listed, struct err *e)
-{
-	for (size_t i = 0; i < listed->n; i++) {
-		const struct ca_revoked *r = &listed->v[i];
-		struct record_row row;
-		enum code rc = record_row_by_serial(
-		    ca, span_of(r->serial, CA_SERIAL_LEN), &row, e);
-
-		if (rc == E_OK &&
-		    span_eq(row.issuer, span_of(issuer, CA_KEY_ID_LEN)) &&
-		    row.not_after_s >= ca->meta.time_ms / 1000)
-			rc = revoke_listed(ca, r, e);
-		if (rc != E_OK && rc != E_NOTFOUND)
-			return rc;
-	}
-	return E_OK;
 }

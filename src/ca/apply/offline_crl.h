@@ -25,6 +25,11 @@ enum code ca_offline_crl_judge(const struct ca *ca, const struct ca_view *v,
     const struct ca_offline_crl *crl, const struct ca_offline_crl *held,
     uint64_t now_s, struct err *e) MUST_CHECK;
 
+/* Level 10: has the log passed this CRL by without one of its revocations?  It
+ * can do so when an heir signs before the CRL reaches the log. */
+bool ca_offline_crl_is_missed(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl);
+
 /* Adds the entries of a TBSCertList, or of the signed CRL in the log. */
 enum code ca_crl_add_entries(const struct ca *ca, struct span tbs,
     struct crl_rows *rows, struct err *e) MUST_CHECK;
@@ -34,9 +39,10 @@ enum code ca_crl_add_signed(const struct ca *ca, const struct ca_crl *c,
 /* For ca.c: the entry CA_OFFLINE_CRL. */
 enum code apply_offline_crl(struct ca *ca, struct span der,
     struct ca_result *out, struct err *e) MUST_CHECK;
-/* For crl.c: revokes the unexpired certificates among these entries. */
+/* For crl.c: revokes the unexpired certificates among these entries.  until_s:
+ * the nextUpdate of their CRL, which no unlogged certificate on it outlives. */
 enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
-    const struct crl_rows *listed, struct err *e) MUST_CHECK;
+    const struct crl_rows *listed, uint64_t until_s, struct err *e) MUST_CHECK;
 
 /* sweep.c: lets the selections of the last entry cover every earlier record,
  * whatever its date.  No entry does that, so the caller must discard the state.

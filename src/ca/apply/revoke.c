@@ -522,6 +522,16 @@ enum code revoke_listed(
 	    &r, entry->serial, false, &(struct ca_result){0}, e);
 }
 
+enum code revoke_unlogged(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+    const struct ca_revoked *entry, uint64_t until_s, struct err *e)
+{
+	struct revoking r = {.ca = ca, .reason = entry->reason};
+	enum code rc = put_revoked(&r, issuer, entry->serial, until_s, e);
+
+	return rc == E_OK ? crl_dirty(ca, span_of(issuer, CA_KEY_ID_LEN), e)
+			  : rc;
+}
+
 static enum code first_of_named(
     struct revoking *r, const struct ca_revoke *c, struct err *e)
 {

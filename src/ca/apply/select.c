@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/ancestors.h"
 #include "ca/apply/cover.h"
 #include "ca/apply/offline.h"
 #include "ca/internal.h"
@@ -180,17 +181,20 @@ static enum code renews_taken(const struct selecting *g,
 	return rc;
 }
 
-static enum code selects_row(const struct selecting *g,
+static enum code selects_row(struct selecting *g,
     const struct record_row *row, bool *is, struct err *e)
 {
 	uint64_t until_ms = g->ca->received_ms;
 	bool by_time =
 	    g->has_late && (g->select->since_ms != 0 || until_ms != 0);
-	struct ca_select rest = *g->select;
+	struct ca_select all = *g->select, rest;
 	struct ca_issue *i = &g->entry->u.issue;
 	struct wire_memory *mem = NULL;
-	enum code rc;
+	enum code rc = ancestors_widen(g->ca, row, &all, &g->looked[1], e);
 
+	if (rc != E_OK)
+		return rc;
+	rest = all;
 	memcpy(i->issuer, row->issuer.p, CA_KEY_ID_LEN);
 	i->uri = row->identity;
 	i->profile_name = row->profile;
@@ -202,7 +206,7 @@ static enum code selects_row(const struct selecting *g,
 	rc = g->ca->crypto.decode(row->record.raw, g->entry, &mem, e);
 	/* A late revocation takes only what was issued before it arrived. */
 	if (rc == E_OK)
-		*is = selects_until(g->select, i, row->record.time_ms,
+		*is = selects_until(&all, i, row->record.time_ms,
 		    until_ms != 0 ? until_ms : COVER_NEVER);
 	g->ca->crypto.release(mem);
 	return rc;
@@ -226,7 +230,7 @@ static enum code take_record(
 
 	if (row->serial.len == 0 || row->identity.len == 0)
 		return E_OK;
-	if (!is_extra(g, row->record.index) && g->looked[backlog]++ == most)
+	if (!is_extra(g, row->record.index) && g->looked[backlog]++ >= most)
 		return err_set(e, E_CONFLICT,
 		    "more than %u certificates were issued in that period",
 		    most);

@@ -6,6 +6,7 @@
  * does the next. */
 #include <stdlib.h>
 
+#include "ca/apply/ancestors.h"
 #include "ca/apply/cover.h"
 #include "ca/apply/offline_crl.h"
 #include "ca/model/holders.h"
@@ -64,6 +65,9 @@ static bool may_matter(const struct sweep *s, const struct record_row *row)
 
 	if (row->identity.len == 0)
 		return false;
+	if (s->row.descendants != 0)
+		return row->parent.len != 0 &&
+		       row->not_after_s >= s->ca->meta.time_ms / 1000;
 	if (c->by == CA_REVOKE_IDENTITY)
 		return row->pod.len == 0 || row->profile.len != 0 ||
 		       holders_read(row->pod).agent.len != 0 ||
@@ -81,18 +85,40 @@ static enum code is_covered(
     struct sweep *s, const struct record_row *row, struct err *e)
 {
 	struct wire_memory *mem = NULL;
+	struct ca_select select = s->row.select;
+	struct cover cover = s->cover;
 	struct cover_cert cert;
 	enum code rc;
 
 	if (row->record.index > get_u64be(s->key + 1))
 		return E_NOTFOUND;
-	rc = s->ca->crypto.decode(row->record.raw, &s->entry, &mem, e);
-	if (rc != E_OK)
+	cover.select = &select;
+	if ((rc = ancestors_widen(s->ca, row, &select, &s->work, e)) != E_OK ||
+	    (rc = s->ca->crypto.decode(row->record.raw, &s->entry, &mem, e)) !=
+		E_OK)
 		return rc;
 	cert = cover_cert_of(&s->entry.u.issue, row->pod, row->record.time_ms);
-	rc = covers(&s->cover, &cert) ? E_OK : E_NOTFOUND;
+	rc = covers(&cover, &cert) ? E_OK : E_NOTFOUND;
 	s->ca->crypto.release(mem);
 	return rc;
+}
+
+/* By the standing of the issuers now, so a lift ends what is left of it. */
+static enum code judge_descent(
+    struct sweep *s, const struct record_row *row, struct err *e)
+{
+	const struct ca_view *v;
+	struct descent d;
+	enum code rc = ancestors_descent(s->ca, row, &d, &s->work, e);
+
+	if (rc != E_OK || d.n == 0 ||
+	    (s->row.select.issuers_n > 0 &&
+		!descent_is_selected(descent_span(&d), &s->row.select)) ||
+	    (rc = view_current(s->ca, &v, e)) != E_OK ||
+	    !descent_is_ended(
+		descent_span(&d), row->issuer.p, v, &v->suspended))
+		return rc;
+	return revoke_late(s->ca, row, DESCENT_REASON, s->out, e);
 }
 
 static enum code judge(
@@ -121,7 +147,11 @@ static enum code portion(struct sweep *s, struct err *e)
 	while ((rc = next_record(s, &row, e)) == E_OK &&
 	       s->work++ < PORTION_WORK && s->ca->undo_n < CA_PORTION) {
 		s->row.next = row.record.index + 1;
-		if (may_matter(s, &row) && (rc = judge(s, &row, e)) != E_OK)
+		if (!may_matter(s, &row))
+			continue;
+		rc = s->row.descendants != 0 ? judge_descent(s, &row, e)
+					     : judge(s, &row, e);
+		if (rc != E_OK)
 			return rc;
 	}
 	if (rc == E_NOTFOUND)
@@ -151,7 +181,7 @@ static enum code find_start(
 		    (now_ms - (c->from_ms < now_ms ? c->from_ms : now_ms)) /
 			1000,
 		    &s->row.dense, e);
-	if (c->select->issuers_n > 0)
+	if (c->select->issuers_n > 0 && s->row.descendants == 0)
 		back_ms += LATE_KEPT_MS;
 	return oldest_alive(
 	    s->ca, c->select->since_ms, back_ms / 1000, &s->row.dense, e);
@@ -167,8 +197,8 @@ uint64_t sweep_reach_s(
 		   : 0;
 }
 
-enum code sweep_begin(
-    struct ca *ca, const struct cover *c, struct ca_result *out, struct err *e)
+static enum code begin(struct ca *ca, const struct cover *c, bool descendants,
+    struct ca_result *out, struct err *e)
 {
 	struct sweep *s = calloc(1, sizeof(*s));
 	enum code rc;
@@ -178,11 +208,35 @@ enum code sweep_begin(
 	s->ca = ca;
 	s->out = out;
 	s->row = cover_to_row(ca, c);
+	s->row.descendants = descendants;
 	cover_key(s->key, ca, LATE_SWEEP);
 	if ((rc = find_start(s, c, e)) == E_OK)
 		rc = portion(s, e);
 	free(s);
 	return rc;
+}
+
+enum code sweep_begin(
+    struct ca *ca, const struct cover *c, struct ca_result *out, struct err *e)
+{
+	return begin(ca, c, false, out, e);
+}
+
+enum code sweep_descendants(struct ca *ca, const struct ca_envelope *env,
+    struct ca_result *out, struct err *e)
+{
+	struct ca_select ended;
+	const struct cover c = {.by = CA_REVOKE_MANY,
+	    .reason = DESCENT_REASON,
+	    .select = &ended,
+	    .until_ms = COVER_NEVER};
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	if (rc != E_OK || v->level < CA_LEVEL_1_4 ||
+	    !descent_select(&ended, v, env->commands, env->commands_n))
+		return rc;
+	return begin(ca, &c, true, out, e);
 }
 
 enum code ca_select_in_order(

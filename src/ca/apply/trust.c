@@ -166,6 +166,17 @@ enum code trust_revoke_issuer(struct ca *ca, const struct ca_view *v,
 	    ca, v, c->u.revoke_issuer.issuer, CA_ISSUER_REVOKED, out, e);
 }
 
+enum code trust_foresee_revocation(struct ca *ca, const struct ca_admin *c,
+    struct ca_result *out, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	return rc == E_OK ? set_issuer_state(ca, v, c->u.revoke_issuer.issuer,
+				CA_ISSUER_REVOKED, out, e)
+			  : rc;
+}
+
 enum code trust_set_root_crl(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e)
 {

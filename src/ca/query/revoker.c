@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/ancestors.h"
 #include "ca/query/search.h"
 #include "ca/internal.h"
 #include "ca/model/blocks.h"
@@ -30,6 +31,7 @@ struct finding {
 	const struct ca *ca;
 	const struct ca_issue *issue;
 	struct record_row row; /* the certificate's */
+	struct descent descent;
 	enum ca_reason reason;
 	uint64_t from_ms, end_ms; /* the second in which it was revoked */
 	size_t records, acts, ancestors;
@@ -137,7 +139,13 @@ static enum code fit_command(
 	struct record_row at = f->row;
 	struct err why = {0};
 	enum code rc = E_OK;
+	struct ca_revoke wide;
 
+	if (r->by == CA_REVOKE_MANY) {
+		wide = *r;
+		r = &wide;
+		rc = ancestors_widen(f->ca, &f->row, &wide.many, NULL, &why);
+	}
 	*fit = r->by == CA_REVOKE_SERIAL && serial_covers(f, r->serial, &first)
 		   ? FIT_EXACT
 		   : fit_of(f, r, &at, f->issue);
@@ -274,6 +282,63 @@ static enum code among_acts(
 	return f->fit == FIT_EXACT ? E_OK : E_NOTFOUND;
 }
 
+/* ---- The end of an ancestor's issuer ---- */
+
+static enum code judge_ending(struct finding *f, const struct ca_view *v,
+    const struct record_row *row, struct err *e)
+{
+	const struct ca_envelope *env = &f->entry.u.admin;
+	struct wire_memory *mem = NULL;
+	enum code rc =
+	    f->ca->crypto.decode(row->record.raw, &f->entry, &mem, e);
+	size_t n =
+	    rc == E_OK && f->entry.kind == CA_ADMIN ? env->commands_n : 0;
+
+	while (n-- > 0)
+		if (descent_ends_by(
+			descent_span(&f->descent), v, &env->commands[n]))
+			*f->out = (struct revoker){
+			    .entry = {row->record.index, row->record.time_ms,
+				row->record.raw},
+			    .command = n};
+	f->ca->crypto.release(mem);
+	return rc;
+}
+
+/* The last entry of that table, up to the second of the revocation, that ended
+ * an issuer of the descent and is newer than the one found so far. */
+static enum code among_endings_of(
+    struct finding *f, const struct ca_view *v, enum ca_table t, struct err *e)
+{
+	uint64_t index = UINT64_MAX;
+	struct record_row row;
+	enum code rc = E_OK;
+
+	for (size_t n = 0; n < ACTS_MAX && rc == E_OK; n++) {
+		rc = search_listed_before(f->ca, t, index, &index, e);
+		if (rc != E_OK || index <= f->out->entry.index)
+			break;
+		rc = record_row_get(f->ca, index, &row, e);
+		if (rc == E_OK && row.record.time_ms < f->end_ms)
+			rc = judge_ending(f, v, &row, e);
+	}
+	return rc;
+}
+
+static enum code among_endings(struct finding *f, struct err *e)
+{
+	struct ca_view *v = NULL;
+	enum code rc = ancestors_descent(f->ca, &f->row, &f->descent, NULL, e);
+
+	if (rc != E_OK || f->reason != DESCENT_REASON || f->descent.n == 0)
+		return rc == E_OK ? E_NOTFOUND : rc;
+	if ((rc = ca_view_load(f->ca, &v, e)) == E_OK &&
+	    (rc = among_endings_of(f, v, CA_T_ACT, e)) == E_OK)
+		rc = among_endings_of(f, v, CA_T_TRUST, e);
+	ca_view_unref(v);
+	return rc == E_OK && f->out->entry.index == 0 ? E_NOTFOUND : rc;
+}
+
 /* ---- The holder ---- */
 
 static enum code judge_record(
@@ -402,7 +467,9 @@ enum code revoker_find(const struct ca *ca, uint64_t index,
 	    (rc = among_withdrawals(f, e)) == E_NOTFOUND)
 		rc = among_acts(f, &act, 0, e);
 	if (rc == E_NOTFOUND)
-		rc = f->fit != FIT_NONE ? E_OK : among_refused(f, e);
+		rc = f->fit != FIT_NONE ? E_OK : among_endings(f, e);
+	if (rc == E_NOTFOUND)
+		rc = among_refused(f, e);
 	free(f->lifts);
 	free(f);
 	return rc;

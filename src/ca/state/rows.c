@@ -524,7 +524,7 @@ void row_late(struct row *r, void *row)
 	if (r->out == NULL) {
 		w->by = 0;
 		w->what = SPAN_EMPTY;
-		w->next = w->dense = 0;
+		w->next = w->dense = w->descendants = 0;
 	}
 	if (w->by == 0 && r->in.left == 0)
 		return;
@@ -532,6 +532,7 @@ void row_late(struct row *r, void *row)
 	text(r, &w->what);
 	u64(r, &w->next);
 	u64(r, &w->dense);
+	later(r, (uint64_t *const[]){&w->descendants}, 1);
 }
 
 void row_crl(struct row *r, void *row)
@@ -681,14 +682,16 @@ static void part(struct row *r, struct span raw, struct span *v)
 /* Level 7: the top bit says that a shared issuer signed it. */
 static void expiry(struct row *r, struct record_row *w)
 {
-	const uint64_t is_long = 1ULL << 63;
-	uint64_t n = w->not_after_s | (w->long_lived ? is_long : 0);
+	const uint64_t is_long = 1ULL << 63, has_descent = 1ULL << 62;
+	uint64_t n = w->not_after_s | (w->long_lived ? is_long : 0) |
+		     (w->has_descent ? has_descent : 0);
 
 	u64(r, &n);
 	if (r->out != NULL)
 		return;
-	w->not_after_s = n & ~is_long;
+	w->not_after_s = n & ~(is_long | has_descent);
 	w->long_lived = (n & is_long) != 0;
+	w->has_descent = (n & has_descent) != 0;
 }
 
 /* A renewal has pod and token from its parent. */
@@ -706,6 +709,10 @@ static void issued(struct row *r, struct record_row *w)
 	else if (r->out == NULL)
 		w->token_ms = w->record.time_ms;
 	expiry(r, w);
+	if (w->has_descent)
+		text(r, &w->descent);
+	if (w->descent.len % CA_KEY_ID_LEN != 0)
+		r->in.bad = true;
 }
 
 void row_record(struct row *r, void *row)

@@ -120,6 +120,7 @@ enum code tlog_read(
 	t->last.serial = r.serial;
 	t->last.identity = r.identity;
 	t->last.holders = r.pod;
+	t->last.descent = r.descent;
 	t->last.revoked = r.listed == CA_T_ACT ? r.revoked : 0;
 	t->last.trust = r.listed == CA_T_TRUST;
 	t->last.act = r.listed == CA_T_ACT;

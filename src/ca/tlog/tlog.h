@@ -68,6 +68,7 @@ struct tlog_reader {
 		struct ca_record record;
 		struct span serial, identity; /* of a certificate; or empty */
 		struct span holders;          /* for holders_read */
+		struct span descent;          /* from level 10 */
 		uint64_t revoked;             /* by an act, as ca_act_next */
 		bool trust, act;              /* operators ordered it */
 		uint64_t pruned;              /* only so many leaves are left */

@@ -7,7 +7,9 @@
 #include "base/list.h"
 #include "ca/model/blocks.h"
 #include "ca/model/covers.h"
+#include "ca/model/descent.h"
 #include "ca/model/names.h"
+#include "ca/model/standing.h"
 #include "wire/wire.h"
 
 /* An expired certificate still leads to its renewals. */
@@ -18,7 +20,7 @@
 /* In these two, `bytes` owns what the spans point to. */
 struct held {
 	struct cover_cert cert;
-	struct span parent;
+	struct span parent, descent;
 	uint8_t *bytes;
 	uint64_t not_after_s;
 	uint16_t group;
@@ -280,16 +282,38 @@ static void take_issuer_revocation(struct tally *t, const uint8_t *key_id)
 
 		if (h->revoked || !span_eq(h->cert.issuer, issuer))
 			continue;
-		h->revoked = true; /* but its renewals by others stay */
+		h->revoked =
+		    true; /* take_descendants has its renewals by others */
 		t->counts.groups[h->group].revoked += counts;
 		t->counts.by_issuer += counts;
 	}
 }
 
-static void take_suspension(struct tally *t, const struct ca_admin *c)
+static enum code take_descent(
+    struct tally *t, const struct ca_view *trust, struct held *h, struct err *e)
+{
+	return !h->revoked && descent_is_ended(h->descent, h->cert.issuer.p,
+				  trust, &t->counts.suspended)
+		   ? mark_revoked(t, h, DESCENT_REASON, e)
+		   : E_OK;
+}
+
+static enum code take_descendants(
+    struct tally *t, const struct ca_view *trust, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; i < t->held_n && rc == E_OK; i++)
+		rc = take_descent(t, trust, &t->held[i], e);
+	return rc;
+}
+
+static void take_suspension(
+    struct tally *t, const struct ca_view *trust, const struct ca_admin *c)
 {
 	for (size_t i = 0; i < c->u.suspend.n; i++) {
-		const struct suspension one = {.node = c->u.suspend.nodes[i]};
+		const struct suspension one = {
+		    .node = ca_who(trust, c->u.suspend.nodes[i]).now};
 
 		if (c->kind == CA_ADMIN_LIFT_SUSPENSION)
 			suspensions_remove(&t->counts.suspended, one.node);
@@ -300,12 +324,13 @@ static void take_suspension(struct tally *t, const struct ca_admin *c)
 
 /* The record's own count can have certificates that the tally does
  * not know, such as renewals of one that expired long ago. */
-static enum code take_commands(
-    struct tally *t, const struct tlog_reader *log, struct err *e)
+static enum code take_commands(struct tally *t, const struct ca_view *trust,
+    const struct tlog_reader *log, struct err *e)
 {
 	const uint64_t logged = log->last.revoked;
 	const struct ca_envelope *env = &t->entry.u.admin;
 	uint64_t *reason = NULL;
+	struct ca_select ended;
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < env->commands_n && rc == E_OK; i++) {
@@ -322,8 +347,13 @@ static enum code take_commands(
 		} else if ((c->kind == CA_ADMIN_SUSPEND ||
 			       c->kind == CA_ADMIN_LIFT_SUSPENSION) &&
 			   !period_ended(&t->period, t->now_ms)) {
-			take_suspension(t, c);
+			take_suspension(t, trust, c);
 		}
+	}
+	if (rc == E_OK &&
+	    descent_select(&ended, trust, env->commands, env->commands_n)) {
+		reason = reason_count(t, DESCENT_REASON);
+		rc = take_descendants(t, trust, e);
 	}
 	if (reason != NULL && logged > t->taken &&
 	    period_has(&t->period, t->now_ms)) {
@@ -391,10 +421,11 @@ static struct held held_of(struct tally *t, const struct tlog_reader *log)
 	const struct ca_issue *i = &t->entry.u.issue;
 	struct held h = {.cert = cover_cert_of(i, log->last.holders, t->now_ms),
 	    .parent = span_of(i->parent, i->has_parent ? CA_SERIAL_LEN : 0),
+	    .descent = log->last.descent,
 	    .not_after_s = i->not_after_s,
 	    .group = group_of(&t->counts, i)};
 
-	h.bytes = own((struct span *[]){&h.parent, &h.cert.serial,
+	h.bytes = own((struct span *[]){&h.parent, &h.descent, &h.cert.serial,
 	    &h.cert.issuer, &h.cert.uri, &h.cert.holders, &h.cert.cluster,
 	    &h.cert.profile, &h.cert.requester, NULL});
 	return h;
@@ -430,6 +461,7 @@ static enum code take_issued(struct tally *t, const struct ca_view *trust,
     const struct tlog_reader *log, struct err *e)
 {
 	struct held *h;
+	enum code rc;
 
 	if (t->held_n >= t->sweep_at)
 		sweep(t);
@@ -443,7 +475,10 @@ static enum code take_issued(struct tally *t, const struct ca_view *trust,
 		return err_nomem(e);
 	if (period_has(&t->period, h->cert.latest_ms))
 		count_issued(t, trust, h);
-	return t->entry.u.issue.offline_ms != 0 ? take_late(t, h, e) : E_OK;
+	if (t->entry.u.issue.offline_ms == 0)
+		return E_OK;
+	rc = take_late(t, h, e);
+	return rc == E_OK ? take_descent(t, trust, h, e) : rc;
 }
 
 /* ---- Records ---- */
@@ -463,7 +498,7 @@ static enum code take_entry(struct tally *t, const struct ca_view *trust,
 	if (outcome != CA_OK)
 		return E_OK;
 	if (kind == CA_ADMIN)
-		return take_commands(t, log, e);
+		return take_commands(t, trust, log, e);
 	return kind == CA_WITHDRAW ? take_withdrawal(t, e) : E_OK;
 }
 

@@ -11,7 +11,9 @@
 static bool find_held(
     const struct node *n, size_t i, struct ca_offline_crl *out)
 {
-	return offline_crls_find(n, n->view->crls[i].issuer, out) &&
+	return (offline_crls_find(n, n->view->crls[i].issuer, out) ||
+		   (out->der.len > 0 &&
+		       ca_offline_crl_is_missed(n->ca, n->view, out))) &&
 	       ca_crl_goes_on(out->issuer, clock_unix_ms() / 1000);
 }
 
@@ -59,7 +61,7 @@ static enum code propose(
 	enum code rc =
 	    ca_offline_crl_judge(n->ca, n->view, crl, NULL, now_ms / 1000, e);
 
-	if (rc == E_OK)
+	if (rc == E_OK || rc == E_EXISTS) /* then the log has missed it */
 		rc = wire_entry_encode(&entry, now_ms, n->id, &en, e);
 	if (rc == E_OK)
 		rc = proposals_propose_for(n, &entry, on_applied, n, e);

@@ -85,7 +85,9 @@ static struct span kept_for(const struct node *n, const struct ca_crl *logged)
 	if (newer && !offline_crls_are_own(n, held.issuer) &&
 	    logged->this_s > held.facts.this_s)
 		return SPAN_EMPTY;
-	return newer || logged->signed_index > store_durable_applied(n->store)
+	return newer ||
+		       logged->signed_index > store_durable_applied(n->store) ||
+		       ca_offline_crl_is_missed(n->ca, n->view, &held)
 		   ? held.der
 		   : SPAN_EMPTY;
 }
