@@ -57,6 +57,20 @@ static bool check_cluster_key(
 	return ca_gain_check(v, member, "have a CA in its cluster", out);
 }
 
+static bool check_token_keys(
+    const struct ca_view *v, const struct ca_cluster *c, struct ca_result *out)
+{
+	return c->keys_node == 0 ||
+	       (ca_gain_check(v, c->keys_node,
+		    "report service-account signing keys", out) &&
+		   (ca_may_report_keys(
+			v, c->keys_node, ca_view_cluster(v, c->name)) ||
+		       forbid(out, CA_NOT_ALLOWED,
+			   "a witness node cannot report service-account "
+			   "signing keys; administrators register them with "
+			   "quorate cluster set-jwks")));
+}
+
 /* Without a default, so that the compiler asks about a new command. */
 bool ca_gains_check(
     const struct ca_view *v, const struct ca_admin *c, struct ca_result *out)
@@ -73,8 +87,7 @@ bool ca_gains_check(
 	case CA_ADMIN_DELEGATE:
 		return check_cluster_key(v, c->u.delegate.cluster, out);
 	case CA_ADMIN_SET_CLUSTER:
-		return ca_gain_check(v, c->u.set_cluster.keys_node,
-		    "report service-account signing keys", out);
+		return check_token_keys(v, &c->u.set_cluster, out);
 	case CA_ADMIN_SET_TRUST_BUNDLE:
 		return ca_gain_check(v, c->u.set_trust_bundle.endpoint.node,
 		    "fetch a bundle for the others", out);

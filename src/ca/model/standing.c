@@ -85,6 +85,32 @@ bool ca_node_serves(const struct ca_view *v, uint64_t id)
 	return ca_log_grants(v, id, CA_IS_TRUSTED) && !ca_who(v, id).witness;
 }
 
+bool ca_may_report_keys(
+    const struct ca_view *v, uint64_t id, const struct ca_cluster *c)
+{
+	return c != NULL && !c->removed && c->keys_by_node &&
+	       ca_log_grants(v, id, CA_IS_TRUSTED) &&
+	       (v->level < CA_LEVEL_1_4 || !ca_who(v, id).witness ||
+		   (c->keys_n > 0 && ca_keys_hold(v, c)));
+}
+
+bool ca_witness_has_keys(const struct ca_view *v, const struct ca_cluster *c)
+{
+	bool has = false;
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		const struct ca_who who = ca_who(v, v->nodes[i].id);
+
+		if (!span_eq(who.node->cluster, c->name) ||
+		    !ca_has_right(who, CA_IS_MEMBER))
+			continue;
+		if (!who.witness) /* the cluster is meant to get identities */
+			return false;
+		has |= ca_may_report_keys(v, who.node->id, c);
+	}
+	return has;
+}
+
 bool ca_is_suspended_for(const struct ca_view *v, const struct suspensions *all,
     uint64_t node, uint64_t judge)
 {

@@ -51,6 +51,14 @@ bool ca_log_grants(const struct ca_view *v, uint64_t id, enum ca_right right);
  * shared issuer's key? */
 bool ca_node_serves(const struct ca_view *v, uint64_t id);
 
+/* May the node report its cluster's service-account signing keys, with which it
+ * could get any identity?  From level 10 a witness node may only replace keys
+ * that are in force. */
+bool ca_may_report_keys(
+    const struct ca_view *v, uint64_t id, const struct ca_cluster *c);
+/* Can a witness node choose the keys of that cluster's tokens? */
+bool ca_witness_has_keys(const struct ca_view *v, const struct ca_cluster *c);
+
 /* Does the node `judge` refuse what `node` has certified?  A suspended node
  * accepts its own cluster's, so that two clusters which have suspended each
  * other keep their inner traffic. */

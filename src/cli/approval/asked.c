@@ -72,7 +72,9 @@ static bool name_trust_change(
 		return true;
 	case CA_ADMIN_SET_NODE:
 		buf_printf(out, "%s node %llu (cluster %.*s)",
-		    c->u.set_node.removed ? "remove" : "admit",
+		    c->u.set_node.removed      ? "remove"
+		    : c->u.set_node.has_issuer ? "admit"
+					       : "admit witness",
 		    (unsigned long long)c->u.set_node.id,
 		    SPAN_ARG(c->u.set_node.cluster));
 		return true;

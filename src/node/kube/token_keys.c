@@ -195,8 +195,7 @@ void token_keys_check(struct node *n)
 	struct err skipped = {0};
 
 	t->alarm[0] = '\0';
-	if (c == NULL || !ca_log_grants(n->view, n->id, CA_IS_TRUSTED) ||
-	    c->removed || !c->keys_by_node) {
+	if (!ca_may_report_keys(n->view, n->id, c)) {
 		t->failures = 0;
 		return;
 	}

@@ -142,6 +142,18 @@ static void shared_alarms(const struct ca_view *v, struct front_status *out)
 		alarm(out, ALARM_shared_issuer, "%s", text);
 }
 
+static void witness_alarms(const struct ca_view *v, struct front_status *out)
+{
+	for (size_t i = 0; v != NULL && i < v->clusters_n; i++)
+		if (ca_witness_has_keys(v, &v->clusters[i]))
+			alarm(out, ALARM_witness_keys,
+			    "whoever runs the witness node of cluster %.*s can "
+			    "get identities of the mesh: run quorate cluster "
+			    "remove %.*s",
+			    SPAN_ARG(v->clusters[i].name),
+			    SPAN_ARG(v->clusters[i].name));
+}
+
 static void end_alarms(struct front_status *out)
 {
 	char text[sizeof(out->alarms[0])];
@@ -501,6 +513,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	if (n->unlisted.alarm[0] != '\0')
 		alarm(out, ALARM_unlisted, "%s", n->unlisted.alarm);
 	shared_alarms(n->view, out);
+	witness_alarms(n->view, out);
 	alarm(out, ALARM_token_keys, "%s", n->token_keys.alarm);
 	if (publish_failing(n, text, sizeof(text)) ||
 	    (n->kube != NULL && kube_others_alarm(n->kube, text, sizeof(text))))
