@@ -150,9 +150,11 @@ static bool has_lasted(const struct own_clock *c)
 uint64_t own_clock_steady_ms(const struct node *n)
 {
 	int64_t step = step_ms(&n->clock);
+	uint64_t log_ms = n->ca != NULL ? ca_time_ms(n->ca) : 0;
+	uint64_t own_ms =
+	    clock_unix_ms() - (is_suspect(&n->clock, step) ? (uint64_t)step : 0);
 
-	return clock_unix_ms() -
-	       (is_suspect(&n->clock, step) ? (uint64_t)step : 0);
+	return own_ms > log_ms ? own_ms : log_ms;
 }
 
 /* step was read before the check for a jump, which has therefore seen it. */

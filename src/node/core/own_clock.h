@@ -34,7 +34,8 @@ void own_clock_watch(struct node *n); /* sets n->clock */
 /* Why its clock keeps this node from issuing; empty: it does not.  An offline
  * node needs no peer to confirm it, but waits for a step to be undone. */
 const char *own_clock_fault(const struct node *n);
-/* Unix time, without a step that this node still expects to be undone. */
+/* Unix time, without a step that this node still expects to be undone, and
+ * never before the log's time. */
 uint64_t own_clock_steady_ms(const struct node *n);
 /* May this node stamp what it is about to propose?  E_UNAVAILABLE. */
 enum code own_clock_check(struct node *n, struct err *e) MUST_CHECK;

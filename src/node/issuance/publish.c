@@ -442,8 +442,9 @@ static void tell_others(const struct node *n, const struct ca_node *self)
 	for (size_t i = 0; i < n->view->nodes_n; i++) {
 		const struct ca_node *one = &n->view->nodes[i];
 
-		if (!one->removed && one->has_issuer &&
-		    suspended_grants(n, one->id, CA_IS_TRUSTED) && one->api_port == n->datadir.config.port_https &&
+		if (one->has_issuer &&
+		    suspended_grants(n, one->id, CA_IS_TRUSTED) &&
+		    one->api_port == n->datadir.config.port_https &&
 		    !span_eq(one->cluster, self->cluster))
 			buf_printf(&hosts, "%.*s\n",
 			    (int)one->api_addresses[0].len,

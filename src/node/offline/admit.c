@@ -83,14 +83,6 @@ static enum code find_parent(struct node *n, const struct ca_issue *i,
 	return rc;
 }
 
-/* Never before the log's time, and so never before this node's statement. */
-static uint64_t stamp_ms(const struct node *n, uint64_t now_ms)
-{
-	uint64_t log_ms = ca_time_ms(n->ca);
-
-	return now_ms > log_ms ? now_ms : log_ms;
-}
-
 static enum code fit_offline(struct node *n, struct ca_issue *i, struct err *e)
 {
 	const struct ca_crl *crl = ca_view_crl(n->view, i->issuer);
@@ -105,7 +97,7 @@ static enum code fit_offline(struct node *n, struct ca_issue *i, struct err *e)
 		    "this node is offline, and its journal is full: restore "
 		    "the "
 		    "quorum, or raise store.journal_max");
-	i->offline_ms = stamp_ms(n, own_clock_steady_ms(n));
+	i->offline_ms = own_clock_steady_ms(n);
 	if (i->offline_ms <= n->offline.lifted_ms) /* or its block covers it */
 		i->offline_ms = n->offline.lifted_ms + 1;
 	end_s = i->offline_ms / 1000 + CRL_MARGIN_S;
@@ -289,11 +281,12 @@ static enum code take_revocation(
 }
 
 /* After a step of the clock there are two candidates for the time.  The former
- * one counts, unless the operator's signature rules it out. */
+ * one counts, unless the operator's signature rules it out.  A clock that is
+ * behind the log says nothing, and the journal then has the latest time. */
 static enum code received_ms(
     const struct node *n, struct span signed_msg, uint64_t *out, struct err *e)
 {
-	uint64_t ms = own_clock_steady_ms(n);
+	uint64_t ms = own_clock_steady_ms(n), log_ms = ca_time_ms(n->ca);
 	struct wire_memory *mem = NULL;
 	struct ca_envelope env;
 	enum code rc = wire_envelope_decode(signed_msg, &env, &mem, e);
@@ -301,7 +294,10 @@ static enum code received_ms(
 	if (rc == E_OK && (env.expires_ms < ms ||
 			      env.expires_ms - ms > CA_ENVELOPE_LIFE_MAX_MS))
 		ms = clock_unix_ms();
-	*out = stamp_ms(n, ms);
+	*out = ms > log_ms ? ms : log_ms;
+	if (rc == E_OK && ms <= log_ms && n->offline.newest_ms >= log_ms &&
+	    n->offline.newest_ms < env.expires_ms)
+		*out = n->offline.newest_ms + 1;
 	wire_free(mem);
 	return rc;
 }

@@ -39,8 +39,8 @@ void suspended_copy(struct node *n, struct suspensions *out)
 	pthread_mutex_unlock(&n->shared.lock);
 }
 
-size_t suspended_join(
-    struct suspensions *all, const struct suspensions *journal, const struct ca_view *v)
+size_t suspended_join(struct suspensions *all,
+    const struct suspensions *journal, const struct ca_view *v)
 {
 	size_t added = 0;
 

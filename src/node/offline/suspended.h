@@ -17,8 +17,8 @@ bool suspended_follow(struct node *n);
 void suspended_copy(struct node *n, struct suspensions *out);
 /* Adds those of the journal that the view may lack, with the index 0.
  *  Returns how many there are.  Any thread. */
-size_t suspended_join(
-    struct suspensions *all, const struct suspensions *journal, const struct ca_view *v);
+size_t suspended_join(struct suspensions *all,
+    const struct suspensions *journal, const struct ca_view *v);
 
 /* Those that are in force now.  The node must have a state. */
 void suspended_now(const struct node *n, struct suspensions *out);

@@ -185,6 +185,12 @@ static bool has_own(const struct node *n, const struct peer *p)
 	       memcmp(p->copy.own_sum, n->key_copies.sum, SHA256_LEN) == 0;
 }
 
+/* Whatever the policy has become, an heir has no keys but the copy. */
+static bool awaits_copy(const struct ca_node *one)
+{
+	return one->heir_of != 0 && one->member != CA_MEMBER_VOTER;
+}
+
 /* A node that replays the log passes through earlier policies. */
 static void tidy(struct node *n)
 {
@@ -197,7 +203,7 @@ static void tidy(struct node *n)
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		const struct ca_node *one = &v->nodes[i];
 
-		if ((one->removed || !is_on(n)) &&
+		if ((one->removed || (!is_on(n) && !awaits_copy(one))) &&
 		    ca_last_heir(v, one->id) == one->id)
 			done &= drop(n, one->id);
 	}
@@ -236,8 +242,8 @@ void key_copies_close(struct node *n)
 	buf_free(&n->key_copies.own);
 }
 
-/* Every trusted member must have them, because an heir takes the first copy that it
- * gets. */
+/* Every trusted member must have them, because an heir takes the first copy
+ * that it gets. */
 enum code key_copies_confirm(struct node *n, bool *waits, struct err *e)
 {
 	enum code rc = is_on(n) ? fetch_own(n, e) : E_OK;
