@@ -52,6 +52,7 @@ static bool read_issuer(struct issuer_answer *is, const struct node_answer *a,
 	const json_t *node = json_object_get(row, "node");
 	const json_t *statement = json_object_get(row, "statement");
 
+	is->suspended = json_is_true(json_object_get(row, "suspended"));
 	return read_name(row, "issuer", &is->key_id) &&
 	       read_name(row, "name", &is->name) &&
 	       (json_is_null(node) || read_count(node, &is->node)) &&

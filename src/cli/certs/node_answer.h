@@ -19,7 +19,8 @@ struct issuer_answer {
 	uint64_t number;
 	uint64_t logged_number; /* of the last that it has from the log */
 	const char *sha256;
-	bool logged; /* otherwise it was signed without a quorum */
+	bool logged;    /* otherwise it was signed without a quorum */
+	bool suspended; /* at this node, which is why its listing is complete */
 	enum listing listing;
 	bool soon;  /* the listing becomes complete without an operator */
 	bool final; /* it lacks only what a lost journal had */

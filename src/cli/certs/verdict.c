@@ -62,13 +62,14 @@ static void note(struct crl_verdict *v, enum crl_state s, const char *fmt, ...)
 
 /* ---- Whose statement counts ---- */
 
+/* A suspension may have reached only the node that speaks of it. */
 static struct statement statement_of(
     const struct node_answer *a, const char *key_id)
 {
 	const struct issuer_answer *is =
 	    a == NULL ? NULL : node_answer_issuer(a, key_id);
 
-	return is == NULL || is->listing == LISTING_UNAWARE
+	return is == NULL || is->listing == LISTING_UNAWARE || is->suspended
 		   ? (struct statement){0}
 		   : (struct statement){a, is};
 }
@@ -184,6 +185,8 @@ static bool judge_issuer(const struct verdict_facts *f,
 	const struct statement s = statement_for(f, a, row);
 	bool linked = s.by != NULL && s.by->quorum && a->quorum;
 
+	if (row->suspended) /* its proxies refuse all that the issuer signed */
+		return true;
 	if (s.by == NULL) {
 		note_no_statement(f, row, v);
 	} else if (s.is->listing == LISTING_UNLISTED) {

@@ -279,6 +279,7 @@ static enum code add_issuer(struct node *n, struct asking *a,
 	    o, "node", ca_is_shared(is) ? json_null() : json_u64(is->node));
 	add_edition(o, n, c);
 	json_set(o, "statement", statement_json(&s));
+	json_set(o, "suspended", json_boolean(suspended_here(n, is)));
 	json_set(o, "unlisted", json_u64(some));
 	json_set(
 	    o, "pending", json_boolean(some > 0 && unlisted_is_pending(n, is)));
