@@ -116,7 +116,7 @@ static enum code check_node(const struct step *t, struct err *e)
 static enum code check_restore(const struct step *t, struct err *e)
 {
 	const struct ca_restore *r = &t->c->u.restore;
-	enum code rc = restoring_check(t->s, t->was, r, e);
+	enum code rc = restoring_check(t->s, t->was, t->c, e);
 
 	return rc == E_OK
 		   ? approve_check_addresses(t->s->err, t->was, &r->heir, e)

@@ -11,6 +11,7 @@
 #include "cli/change/survivor_note.h"
 #include "cli/session/audit.h"
 #include "cli/session/local.h"
+#include "cli/session/newest_head.h"
 #include "cli/session/others.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
@@ -105,9 +106,29 @@ static enum code check_clock(
 	    (unsigned long long)((there_ms - here_ms) / 1000));
 }
 
-enum code restoring_check(struct session *s, const struct ca_view *v,
-    const struct ca_restore *r, struct err *e)
+enum code restoring_check_log(
+    struct session *s, const struct ca_admin *c, struct err *e)
 {
+	struct err why = {0};
+
+	if (s->local == NULL ||
+	    output_number(s->local, "id") != c->u.restore.survivor ||
+	    newest_head_check(s, s->local, &why) == E_OK)
+		return E_OK;
+	if (!c->force)
+		return err_set(e, why.code,
+		    "%s. Give it the newest copy, or add --force and repeat "
+		    "them",
+		    why.text);
+	(void)err_wrap(&why, why.code, "warning");
+	output_error(s->err, why.text);
+	return E_OK;
+}
+
+enum code restoring_check(struct session *s, const struct ca_view *v,
+    const struct ca_admin *c, struct err *e)
+{
+	const struct ca_restore *r = &c->u.restore;
 	const struct ca_node *lost = ca_view_node(v, r->lost);
 	const json_t *row;
 	enum code rc;
@@ -117,6 +138,7 @@ enum code restoring_check(struct session *s, const struct ca_view *v,
 	if ((rc = restoring_find(s, lost, &row, e)) != E_OK ||
 	    (rc = check_gone(s, lost, row, e)) != E_OK ||
 	    (rc = check_others(s, r, e)) != E_OK ||
+	    (rc = restoring_check_log(s, c, e)) != E_OK ||
 	    (rc = check_clock(s, r, e)) != E_OK)
 		return rc;
 	return ca_restore_check_lost(v, r, e);

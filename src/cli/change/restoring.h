@@ -9,10 +9,14 @@
  * can be restored.  Errors: E_CONFLICT with the cause and the next step. */
 enum code restoring_find(struct session *s, const struct ca_node *lost,
     const json_t **row, struct err *e) MUST_CHECK;
-/* Is the node gone, and can the others carry this out now?  r->heir is not
- * read. */
+/* Is the node gone, and can the others carry this command out now?  Its heir is
+ * not read. */
 enum code restoring_check(struct session *s, const struct ca_view *v,
-    const struct ca_restore *r, struct err *e) MUST_CHECK;
+    const struct ca_admin *c, struct err *e) MUST_CHECK;
+/* One of those checks: was the survivor's volume rolled back?  With c->force it
+ * only warns. */
+enum code restoring_check_log(
+    struct session *s, const struct ca_admin *c, struct err *e) MUST_CHECK;
 
 /* Call it before the operator signs these commands.  Two voters that each
  * restored the other would fork the log, so it refuses if this operator has

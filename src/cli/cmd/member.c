@@ -212,7 +212,11 @@ const struct cli_command cli_member[] = {
 		CLI_PLAIN},
 	    {"--set", "KEY=VALUE", "set a key in node.yaml; may be repeated",
 		CLI_LIST},
-	    CLI_GROUP("Preview"),
+	    CLI_GROUP("Checks"),
+	    {"--force", NULL,
+		"go on from a volume that was rolled back, and lose the later "
+		"revocations",
+		CLI_PLAIN},
 	    {"--dry-run", NULL,
 		"only check that the node could be restored, and that the seal "
 		"key opens the copy of its keys",

@@ -64,6 +64,7 @@ static enum code find_lost(struct restore *r, struct err *e)
 		return rc;
 	r->lost = ca_view_node(r->v, output_number(row, "id"));
 	r->s->change->commands[0] = (struct ca_admin){.kind = CA_ADMIN_RESTORE,
+	    .force = cli_flag(r->a, "--force"),
 	    .u.restore = {.lost = r->lost->id,
 		.heir.id = view_next_node(view),
 		.survivor = ca_survivor_of(r->v, r->lost->id)}};
@@ -161,9 +162,9 @@ static enum code check_request(const struct restore *r, struct err *e)
 static enum code dry_run(const struct restore *r, struct err *e)
 {
 	bool checked = false;
-	enum code rc = check_present_key(r, &checked, e);
+	enum code rc = restoring_check_log(r->s, r->s->change->commands, e);
 
-	if (rc != E_OK)
+	if (rc != E_OK || (rc = check_present_key(r, &checked, e)) != E_OK)
 		return rc;
 	if (r->a->form == FORM_JSON)
 		return output_pack(r->a, e, "{s:b, s:I, s:b}", "dry_run", true,
@@ -251,7 +252,8 @@ static enum code restore(struct restore *r, struct err *e)
 	bool checked = false;
 	enum code rc;
 
-	if ((rc = restoring_check(r->s, r->v, c, e)) != E_OK ||
+	if ((rc = restoring_check(r->s, r->v, r->s->change->commands, e)) !=
+		E_OK ||
 	    (rc = check_present_key(r, &checked, e)) != E_OK ||
 	    (rc = heir_request(&r->place, r->lost, &r->request, e)) != E_OK)
 		return err_wrap(e, rc, "nothing is restored");

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "ca/tlog/tlog.h"
+#include "cli/session/newest_head.h"
 #include "cli/session/session.h"
 #include "json/json.h"
 #include "wire/wire.h"
@@ -69,6 +70,8 @@ static enum code get(struct session *s, uint64_t index, bool witnessed,
 	if ((rc = json_proof_take(o, p, row, e)) == E_OK &&
 	    (rc = ca_proof_check(p, index, out, e)) == E_OK)
 		rc = check_head(s, &p->head, e);
+	if (rc == E_OK)
+		newest_head_note(s, &p->head.head);
 	json_decref(o);
 	return rc;
 }

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "cli/session/newest_head.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/session/servers_expected.h"
@@ -133,12 +134,11 @@ static enum code check_kept(struct session *s, struct err *e)
 			  s->dir);
 }
 
-static bool vouches(const json_t *head, const struct ca_view *v)
+static bool vouches(
+    const json_t *head, const struct ca_view *v, struct ca_signed_head *is)
 {
-	struct ca_signed_head is;
-
-	return json_signed_head_take(head, &is, NULL) == E_OK &&
-	       pki_head_check(v, &is, NULL) == E_OK;
+	return json_signed_head_take(head, is, NULL) == E_OK &&
+	       pki_head_check(v, is, NULL) == E_OK;
 }
 
 /* head: as a server showed it.  One that does not vouch for v leaves the last
@@ -153,7 +153,7 @@ static enum code save(
 
 	if (rc != E_OK)
 		return rc;
-	if (!vouches(head, v))
+	if (!vouches(head, v, &(struct ca_signed_head){0}))
 		head = json_object_get(s->kept, "signed");
 	all = json_pack("{s:o, s:O?}", "entries", entries, "signed", head);
 	if (!json_equal(all, s->kept)) {
@@ -340,7 +340,12 @@ static enum code read_trust(
 	if (rc == E_OK && !s->unkept && !s->following)
 		rc = keep(s, *out, head, e);
 	if (rc == E_OK && !s->unkept && s->key != NULL) {
-		servers_file_follow(s, *out, s->proved || vouches(head, *out));
+		struct ca_signed_head is;
+		bool vouched = vouches(head, *out, &is);
+
+		if (vouched)
+			newest_head_note(s, &is.head);
+		servers_file_follow(s, *out, s->proved || vouched);
 		servers_expected_prune(s, *out);
 		if (s->following && root_will_change(*out))
 			rc = keep(s, *out, head, e);

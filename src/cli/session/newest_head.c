@@ -1,0 +1,115 @@
+#include "cli/session/newest_head.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/values.h"
+#include "cli/term/output.h"
+#include "datadir/datadir.h"
+#include "json/json.h"
+
+#define NEWEST_HEAD "newest-head.json"
+
+/* All zeroes if there is none, or it is damaged. */
+static struct ca_head recall(const struct session *s)
+{
+	struct ca_head head = {0};
+	struct buf text = {0};
+	json_t *o = NULL;
+
+	if (s->dir[0] != '\0' &&
+	    datadir_get(s->dir, NEWEST_HEAD, &text, NULL) == E_OK)
+		o = json_loadb((const char *)text.p, text.len, 0, NULL);
+	if (hex_decode(head.root, sizeof(head.root), output_string(o, "root"),
+		NULL) == E_OK) {
+		head.index = output_number(o, "index");
+		head.tree_size = output_number(o, "tree_size");
+		head.time_ms = output_number(o, "time_ms");
+	}
+	json_decref(o);
+	buf_free(&text);
+	return head;
+}
+
+static void keep(const struct session *s, const struct ca_head *head)
+{
+	json_t *o = json_pack("{s:o, s:o, s:o, s:o}", "index",
+	    json_u64(head->index), "tree_size", json_u64(head->tree_size),
+	    "time_ms", json_u64(head->time_ms), "root",
+	    json_hex(head->root, sizeof(head->root)));
+	char *text = o != NULL ? json_dumps(o, JSON_COMPACT) : NULL;
+
+	if (text != NULL)
+		(void)!datadir_put(
+		    s->dir, NEWEST_HEAD, span_str(text), 0644, NULL);
+	free(text);
+	json_decref(o);
+}
+
+/* E_OK: the server's log had that head.  E_CONFLICT: it had another. */
+static enum code compare(struct session *s, const struct ca_head *seen)
+{
+	uint8_t root[SHA256_LEN];
+	struct err why = {0};
+	json_t *past = NULL;
+	char path[64];
+	enum code rc;
+
+	(void)snprintf(path, sizeof(path), "/v1/past?size=%llu",
+	    (unsigned long long)seen->tree_size);
+	rc = client_get_json(s->client, path, &past, &why);
+	if (rc == E_OK)
+		rc = hex_decode(
+		    root, sizeof(root), output_string(past, "root"), &why);
+	json_decref(past);
+	if (rc != E_OK)
+		return E_UNAVAILABLE;
+	return memcmp(root, seen->root, sizeof(root)) == 0 ? E_OK : E_CONFLICT;
+}
+
+/* The log's time never goes back, so a smaller head is only stale unless it is
+ * later.  A head stays until a comparison has succeeded. */
+void newest_head_note(struct session *s, const struct ca_head *head)
+{
+	const struct ca_head seen = recall(s);
+	char time[32];
+	enum code rc = E_OK;
+
+	if (s->key == NULL || s->unkept ||
+	    memcmp(head->root, seen.root, sizeof(seen.root)) == 0)
+		return;
+	if (head->tree_size < seen.tree_size)
+		rc = head->time_ms > seen.time_ms ? E_CONFLICT : E_STALE;
+	else if (seen.tree_size != 0)
+		rc = compare(s, &seen);
+	if (rc == E_CONFLICT)
+		(void)fprintf(s->err,
+		    "quorate: warning: the log has lost entries that this "
+		    "operator directory saw by %s. A volume was rolled back, "
+		    "or "
+		    "a node went on alone. Check `quorate audit`, and repeat "
+		    "the revocations that it lacks.\n",
+		    time_said(time, seen.time_ms / 1000));
+	if (rc == E_OK || rc == E_CONFLICT)
+		keep(s, head);
+}
+
+enum code newest_head_check(
+    const struct session *s, const json_t *status, struct err *e)
+{
+	const struct ca_head seen = recall(s);
+	uint64_t last = output_number(status, "last_index");
+	char time[32];
+
+	if (last >= seen.index || output_number(json_object_get(status, "head"),
+				      "time_ms") > seen.time_ms)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "the log of node %llu ends at index %llu, but you have seen index "
+	    "%llu, of %s. Its volume is an earlier copy, and the revocations "
+	    "since then would be lost",
+	    (unsigned long long)output_number(status, "id"),
+	    (unsigned long long)last, (unsigned long long)seen.index,
+	    time_said(time, seen.time_ms / 1000));
+}

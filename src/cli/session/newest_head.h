@@ -1,0 +1,17 @@
+/* newest_head.h -- The newest tree head that an operator directory has seen
+ * signed by a majority (ADR 113).  A volume that was rolled back cannot know
+ * what it has lost, but an operator who saw more can. */
+#ifndef QUORATE_CLI_SESSION_NEWEST_HEAD_H
+#define QUORATE_CLI_SESSION_NEWEST_HEAD_H
+
+#include "cli/session/session.h"
+
+/* Keeps a verified head, if the directory can be written.  Warns if its log
+ * does not go on from the one that was kept. */
+void newest_head_note(struct session *s, const struct ca_head *head);
+/* E_CONFLICT if the log of the node with that GET /v1/status ends before the
+ * head that was kept. */
+enum code newest_head_check(
+    const struct session *s, const json_t *status, struct err *e) MUST_CHECK;
+
+#endif
