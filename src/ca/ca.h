@@ -475,8 +475,9 @@ enum code ca_chain_at(const struct ca *ca, uint64_t index,
 
 /* ---- What if ---- */
 
-/* A replay of its own with the same trust; the caller's to close, also after an
- * error.  The next two are for such a copy: it takes no entry after them. */
+/* A replay of its own with the same state, which includes what was supposed.
+ * The caller closes it, also after an error.  The next two are for such a copy:
+ * it takes no entry after them. */
 enum code ca_replay_copy(struct ca_replay **out, const struct ca_replay *from,
     struct err *e) MUST_CHECK;
 /* As if this command, which changes trust, were signed.  E_DENIED, with the
@@ -494,6 +495,11 @@ enum code ca_replay_suppose_next(struct ca_replay *r, struct ca_series *s,
     const struct ca_admin *c, struct err *e) MUST_CHECK;
 void ca_series_end(struct ca_series *s);
 enum code ca_replay_suppose_all(struct ca_replay *r,
+    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
+/* The same for a preview.  It also takes a suspension, and an issuer's
+ * revocation whose CRL the root has not signed yet.  It skips other commands
+ * that change no trust. */
+enum code ca_replay_foresee(struct ca_replay *r,
     const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 /* The same.  *changes: the trust configuration is different afterwards. */
 enum code ca_replay_effect(struct ca_replay *r, const struct ca_admin *c,

@@ -144,31 +144,54 @@ enum code ca_chain_at(
 
 /* ---- What if ---- */
 
+static enum code copy_row(
+    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
+{
+	const struct ca_db *db = arg;
+
+	return db->ops->put(db->ctx, t, key, val, e);
+}
+
 enum code ca_replay_copy(
     struct ca_replay **out, const struct ca_replay *from, struct err *e)
 {
-	struct ca_trust_entry t = {0};
 	enum code rc = ca_replay_open(out, from->crypto, e);
+	struct ca *ca;
 
-	while (rc == E_OK &&
-	       (rc = ca_trust_next(from->ca, t.index, &t, e)) == E_OK)
-		rc = ca_replay_take(*out, &t, e);
-	return rc == E_NOTFOUND ? E_OK : rc;
+	if (rc != E_OK)
+		return rc;
+	ca = (*out)->ca;
+	for (size_t i = 0; i < all_tables_n && rc == E_OK; i++)
+		rc = each_row(from->ca->db, all_tables[i], SPAN_EMPTY, copy_row,
+		    &ca->db, e);
+	ca->meta = from->ca->meta;
+	ca->digest = from->ca->digest;
+	ca->started = from->ca->started;
+	ca->at = from->ca->at;
+	return rc;
+}
+
+static enum code suppose_by(struct ca_replay *r,
+    enum code (*run)(
+	struct ca *, const struct ca_admin *, struct ca_result *, struct err *),
+    const struct ca_admin *c, struct err *e)
+{
+	struct ca_result result = {0};
+	enum code rc;
+
+	state_begin(r->ca);
+	if ((rc = run(r->ca, c, &result, e)) != E_OK ||
+	    (rc = state_end(r->ca, refused(&result), e)) != E_OK)
+		return rc;
+	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
 }
 
 enum code ca_replay_suppose(
     struct ca_replay *r, const struct ca_admin *c, struct err *e)
 {
-	struct ca_result result = {0};
-	enum code rc;
-
-	if (!ca_changes_trust(c->kind))
-		return err_set(e, E_DENIED, "the entry does not change trust");
-	state_begin(r->ca);
-	if ((rc = admin_run(r->ca, c, &result, e)) != E_OK ||
-	    (rc = state_end(r->ca, refused(&result), e)) != E_OK)
-		return rc;
-	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
+	return ca_changes_trust(c->kind)
+		   ? suppose_by(r, admin_run, c, e)
+		   : err_set(e, E_DENIED, "the entry does not change trust");
 }
 
 static bool has_set(const struct ca_series *s, struct span name)
@@ -233,6 +256,26 @@ enum code ca_replay_suppose_all(struct ca_replay *r,
 
 	for (size_t i = 0; rc == E_OK && i < n; i++)
 		rc = ca_replay_suppose_next(r, &s, &commands[i], e);
+	ca_series_end(&s);
+	return rc;
+}
+
+enum code ca_replay_foresee(struct ca_replay *r,
+    const struct ca_admin *commands, size_t n, struct err *e)
+{
+	struct ca_series s = {0};
+	enum code rc = E_OK;
+
+	for (const struct ca_admin *c = commands;
+	     rc == E_OK && c < commands + n; c++) {
+		if (c->kind == CA_ADMIN_SUSPEND)
+			rc = suppose_by(r, admin_run, c, e);
+		else if (c->kind == CA_ADMIN_REVOKE_ISSUER &&
+			 c->u.revoke_issuer.root_crl.len == 0)
+			rc = suppose_by(r, trust_foresee_revocation, c, e);
+		else if (ca_changes_trust(c->kind))
+			rc = ca_replay_suppose_next(r, &s, c, e);
+	}
 	ca_series_end(&s);
 	return rc;
 }

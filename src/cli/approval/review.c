@@ -25,13 +25,6 @@ static bool is_root_rotate(const struct cli_command *c)
 	       strcmp(c->verb, "rotate") == 0;
 }
 
-static void tell_clusters(struct session *s, const struct checks *k)
-{
-	for (size_t i = 0; k->refusal.code == E_OK && i < k->n; i++)
-		if (k->commands[i].kind == CA_ADMIN_SET_CLUSTER)
-			cutoff_tell(s->err, s, &k->commands[i], 1);
-}
-
 /* A command that needs the root key has said whom it cuts off before it asked
  * for that. */
 enum code review_own(struct session *s, const struct ca_admin *commands,
@@ -50,8 +43,8 @@ enum code review_own(struct session *s, const struct ca_admin *commands,
 		(void)fputs("After approval:\n", output_later(s->err));
 		changes_print(output_later(s->err), s->change->values);
 	}
-	if (rc == E_OK)
-		tell_clusters(s, &k);
+	if (rc == E_OK && k.refusal.code == E_OK)
+		cutoff_tell_clusters(s->err, s, commands, n);
 	return rc;
 }
 
@@ -246,7 +239,7 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 			if (env->commands[i].kind == CA_ADMIN_RESTORE)
 				restoring_tell_effect(
 				    f, r->v, &env->commands[i].u.restore);
-		cutoff_tell(f, s, env->commands, env->commands_n);
+		cutoff_tell(f, s, k.commands, k.n);
 		suspension_tell(f, s, env->commands);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);
 		revoke_answer_tell_outlasting(f, s, env->commands);

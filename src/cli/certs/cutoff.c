@@ -8,18 +8,26 @@
 #include "base/values.h"
 #include "ca/apply/offline.h"
 #include "ca/model/cluster_change.h"
+#include "ca/model/descent.h"
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
+#include "ca/model/standing.h"
 #include "cli/certs/cert_pages.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/stranded.h"
 #include "cli/certs/target.h"
+#include "cli/change/foresight.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "pki/chain.h"
 
-#define NAMED_MAX 5
+/* Commands that may end issuers, and their effect. */
+struct ending {
+	const struct foresight *f;
+	const struct ca_admin *commands;
+	size_t n;
+};
 
 /* One reading of the log. */
 struct reading {
@@ -32,11 +40,13 @@ struct reading {
 	uint64_t before_ms;
 	bool skips_mesh;
 	const struct ca_cluster *had, *has; /* for a change of a cluster */
+	const struct ending *ending;
 };
 
 void cutoff_free(struct cutoff *c)
 {
 	json_decref(c->holders);
+	json_decref(c->descendants.holders);
 	*c = (struct cutoff){0};
 }
 
@@ -87,16 +97,20 @@ static enum code read_pages(struct session *s, const struct ca_select *select,
 }
 
 /* The node lists what a revocation would take only if the CRLs have room for
- * it.  A search has no such limit, but may go through the whole log. */
+ * it.  A search has no such limit, but may go through the whole log, and does
+ * not find what other issuers have renewed. */
 enum code cutoff_each(struct session *s, const struct ca_select *select,
     cutoff_take *take, void *arg, bool *partial, struct err *e)
 {
 	struct ration r = {.take = take, .arg = arg};
 	enum code rc = read_pages(s, select, true, &r, e);
 
-	if (rc == E_CONFLICT && r.read == 0)
+	*partial = false;
+	if (rc == E_CONFLICT && r.read == 0) {
+		*partial = select->issuers_n > 0;
 		rc = read_pages(s, select, false, &r, e);
-	*partial = r.spent;
+	}
+	*partial |= r.spent;
 	return r.spent ? E_OK : rc;
 }
 
@@ -130,15 +144,46 @@ bool cutoff_is_of_mesh(const json_t *cert)
 	       !has(cert, "profile", span_str("node"));
 }
 
-static bool is_under_last_root(const struct reading *q, const json_t *cert)
+static const struct ca_issuer *issuer_of(
+    const struct ca_view *v, const json_t *cert)
 {
 	uint8_t key_id[CA_KEY_ID_LEN];
-	const struct ca_issuer *is;
 
 	return hex_decode(key_id, sizeof(key_id), output_string(cert, "issuer"),
-		   NULL) == E_OK &&
-	       (is = ca_view_issuer(q->dropping, key_id)) != NULL &&
-	       is->under_last;
+		   NULL) == E_OK
+		   ? ca_view_issuer(v, key_id)
+		   : NULL;
+}
+
+static bool is_under_last_root(const struct reading *q, const json_t *cert)
+{
+	const struct ca_issuer *is = issuer_of(q->dropping, cert);
+
+	return is != NULL && is->under_last;
+}
+
+/* By whom its certificates are refused: nobody, proxies, or every verifier. */
+static int distrust_of(const struct ca_view *v, const uint8_t *key_id)
+{
+	const struct ca_issuer *is = ca_view_issuer(v, key_id);
+
+	if (is == NULL || is->state == CA_ISSUER_REVOKED)
+		return 2;
+	return ca_is_suspended(ca_who(v, is->node));
+}
+
+static bool loses_trust(const struct foresight *f, const struct ca_issuer *is)
+{
+	return distrust_of(f->is, is->key_id) > distrust_of(f->was, is->key_id);
+}
+
+/* The log also takes the descendants of an issuer that is ended again. */
+static bool is_ended(const struct ending *end, const struct ca_issuer *is)
+{
+	for (size_t i = 0; i < end->n; i++)
+		if (descent_ends_at(end->f->is, &end->commands[i], is))
+			return true;
+	return loses_trust(end->f, is);
 }
 
 static bool is_older(const json_t *cert, uint64_t than_ms)
@@ -175,7 +220,7 @@ static bool loses_renewal(const struct reading *q, const json_t *cert)
 	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
 
 	return ca_namespace_allowed(q->had, ns) &&
-	       (q->found->effect == CUTOFF_OTHER_TOKENS || q->has->removed ||
+	       (q->found->effect != CUTOFF_NOT_RENEWED || q->has->removed ||
 		   !ca_namespace_allowed(q->has, ns));
 }
 
@@ -193,23 +238,41 @@ static bool is_affected(const struct reading *q, const json_t *cert)
 		   cutoff_is_before_step(&q->before_ms, cert));
 }
 
-static enum code add_holder(struct cutoff *c, const json_t *cert, struct err *e)
+static enum code add_holder(json_t *holders, const json_t *cert, struct err *e)
 {
 	struct buf name = {0};
 	enum code rc;
 
 	cutoff_holder(&name, cert);
 	if ((rc = buf_check(&name, e)) == E_OK &&
-	    json_object_set_new(
-		c->holders, (const char *)name.p, json_true()) != 0)
+	    json_object_set_new(holders, (const char *)name.p, json_true()) !=
+		0)
 		rc = err_nomem(e);
 	buf_free(&name);
 	return rc;
 }
 
+/* E_NOTFOUND: it is valid now, and would not stop working. */
+static enum code note_ending(
+    struct reading *q, const json_t *cert, struct err *e)
+{
+	const struct foresight *f = q->ending->f;
+	const struct ca_issuer *is = issuer_of(f->was, cert);
+	struct cutoff_descendants *d = &q->found->descendants;
+	enum code rc;
+
+	if (is == NULL || is_ended(q->ending, is))
+		return is == NULL || loses_trust(f, is) ? E_OK : E_NOTFOUND;
+	d->certs++;
+	d->revoked = f->was->level >= CA_LEVEL_1_4;
+	rc = add_holder(d->holders, cert, e);
+	return rc == E_OK && !d->revoked ? E_NOTFOUND : rc;
+}
+
 static enum code note(struct reading *q, const json_t *cert, struct err *e)
 {
 	uint64_t end_ms;
+	enum code rc;
 
 	/* A node replaces its own API certificate. */
 	if (has(cert, "profile", span_str("node")) ||
@@ -224,8 +287,10 @@ static enum code note(struct reading *q, const json_t *cert, struct err *e)
 		q->found->revoked_before++;
 		return E_OK;
 	}
+	if (q->ending != NULL && (rc = note_ending(q, cert, e)) != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
 	q->found->certs++;
-	return add_holder(q->found, cert, e);
+	return add_holder(q->found->holders, cert, e);
 }
 
 static enum code note_page(void *arg, json_t *certs, struct err *e)
@@ -298,7 +363,7 @@ static enum code count_serial(
 	if ((rc = session_get(s, path, &cert, e)) != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	q->found->renewals = true;
-	rc = add_holder(q->found, cert, e);
+	rc = add_holder(q->found->holders, cert, e);
 	return rc == E_OK ? note(q, cert, e) : rc;
 }
 
@@ -336,35 +401,32 @@ static void note_restart(
 		out->unserved = true;
 }
 
-static enum code count_issuer(struct cutoff *out, struct session *s,
-    const struct ca_view *v, const uint8_t *key_id, struct err *e)
+/* Issuers are read in groups of as many as a selection can name. */
+static enum code count_issuers(struct cutoff *out, struct session *s,
+    const struct ending *end, struct err *e)
 {
-	const struct ca_issuer *is = ca_view_issuer(v, key_id);
-	struct reading q = {.found = out};
-	struct ca_select select = {.issuers_n = 1};
-
-	if (is != NULL)
-		note_restart(out, v, is);
-	out->unlogged |= is != NULL && ca_is_delegated(is);
-	memcpy(select.issuers[0], key_id, CA_KEY_ID_LEN);
-	return read_selection(&q, s, &select, e);
-}
-
-static enum code count_suspension(struct cutoff *out, struct session *s,
-    const struct ca_view *v, const struct ca_suspend *c, struct err *e)
-{
-	uint64_t now_s = clock_unix_ms() / 1000;
-	struct reading q = {.found = out};
+	const struct ca_view *v = end->f->was;
+	struct reading q = {.found = out, .ending = end};
 	struct ca_select select = {0};
+	enum code rc = E_OK;
 
-	for (size_t i = 0; i < v->issuers_n; i++)
-		for (size_t k = 0; k < c->n; k++)
-			if (v->issuers[i].node == c->nodes[k] &&
-			    ca_crl_goes_on(&v->issuers[i], now_s) &&
-			    select.issuers_n < CA_LIST_MAX)
-				memcpy(select.issuers[select.issuers_n++],
-				    v->issuers[i].key_id, CA_KEY_ID_LEN);
-	return select.issuers_n > 0 ? read_selection(&q, s, &select, e) : E_OK;
+	for (size_t i = 0; i < v->issuers_n && rc == E_OK; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (is_ended(end, is)) {
+			if (end->commands->kind != CA_ADMIN_SUSPEND)
+				note_restart(out, v, is);
+			out->unlogged |= ca_is_delegated(is);
+			memcpy(select.issuers[select.issuers_n++], is->key_id,
+			    CA_KEY_ID_LEN);
+		}
+		if (select.issuers_n == CA_LIST_MAX ||
+		    (select.issuers_n > 0 && i + 1 == v->issuers_n)) {
+			rc = read_selection(&q, s, &select, e);
+			select.issuers_n = 0;
+		}
+	}
+	return rc;
 }
 
 /* With a certificate from before then. */
@@ -413,259 +475,171 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 }
 
 static enum code count_cluster(struct cutoff *out, struct session *s,
-    const struct ca_view *v, const struct ca_cluster *c, struct err *e)
+    const struct foresight *f, const struct ca_cluster *had, struct err *e)
 {
-	struct reading q = {
-	    .found = out, .had = ca_view_cluster(v, c->name), .has = c};
+	const struct ca_cluster *has = ca_view_cluster(f->is, had->name);
+	struct reading q = {.found = out, .had = had, .has = has};
 
-	if (q.had == NULL || q.had->removed ||
-	    (cluster_keeps_namespaces(q.had, c) &&
-		cluster_keeps_tokens(q.had, c)))
+	if (had->removed || has == NULL)
 		return E_OK;
-	out->effect = c->removed || cluster_keeps_tokens(q.had, c)
-			  ? CUTOFF_NOT_RENEWED
-			  : CUTOFF_OTHER_TOKENS;
+	if (!has->removed && !cluster_keeps_tokens(had, has))
+		out->effect = CUTOFF_OTHER_TOKENS;
+	else if (!cluster_keeps_namespaces(had, has))
+		out->effect = CUTOFF_NOT_RENEWED;
+	else if (ca_cluster_refusal(f->was, had) == NULL &&
+		 ca_cluster_refusal(f->is, has) != NULL)
+		out->effect = CUTOFF_NO_TOKENS;
+	else
+		return E_OK;
 	return read_selection(
-	    &q, s, &(struct ca_select){.cluster = c->name}, e);
+	    &q, s, &(struct ca_select){.cluster = had->name}, e);
 }
 
-static enum code count_change(struct cutoff *out, struct session *s,
-    const struct ca_admin *c, struct err *e)
+/* The preview of such a step has no signature of the root key to apply. */
+static bool is_root_step(const struct ca_view *v, const struct ca_admin *c)
 {
-	const struct ca_view *v;
-	enum code rc = session_seen(s, &v, e);
+	return c->kind == CA_ADMIN_SET_ROOT ||
+	       (c->kind == CA_ADMIN_SET_TRUST_BUNDLE &&
+		   span_eq(
+		       c->u.set_trust_bundle.trust_domain, v->trust_domain));
+}
 
-	if (rc != E_OK)
+/* f->is stays NULL if the commands are revocations or a step of a rotation. */
+static enum code count_stopped(struct cutoff *out, struct foresight *f,
+    struct session *s, const struct ca_admin *commands, size_t n, struct err *e)
+{
+	const struct ca_admin *c, *end = commands + n;
+	const struct ca_view *v;
+	bool rotates = false;
+	enum code rc = E_OK;
+
+	out->by_rule = n == 1 && commands->kind == CA_ADMIN_REVOKE &&
+		       commands->u.revoke.by == CA_REVOKE_NAMESPACE &&
+		       name_is_label(commands->u.revoke.what);
+	for (c = commands; rc == E_OK && c < end; c++)
+		if (c->kind == CA_ADMIN_REVOKE &&
+		    (out->by_rule || !scope_is_kind(c->u.revoke.by)))
+			rc = count_revocation(out, s, &c->u.revoke, e);
+	if (n == 0 || (!ca_changes_trust(commands->kind) &&
+			  commands->kind != CA_ADMIN_SUSPEND))
 		return rc;
-	switch (c->kind) {
-	case CA_ADMIN_REVOKE_ISSUER:
-		return count_issuer(out, s, v, c->u.revoke_issuer.issuer, e);
-	case CA_ADMIN_SET_TRUST_BUNDLE:
-		return count_bundle(out, s, v, &c->u.set_trust_bundle, e);
-	case CA_ADMIN_SUSPEND:
-		return count_suspension(out, s, v, &c->u.suspend, e);
-	case CA_ADMIN_SET_ROOT: return count_takeover(out, s, v, e);
-	case CA_ADMIN_SET_CLUSTER:
-		return count_cluster(out, s, v, &c->u.set_cluster, e);
-	default: return E_OK;
+	for (c = commands; rc == E_OK && c < end; c++) {
+		if ((rc = session_seen(s, &v, e)) != E_OK ||
+		    !is_root_step(v, c))
+			continue;
+		rotates = true;
+		rc = c->kind == CA_ADMIN_SET_ROOT
+			 ? count_takeover(out, s, v, e)
+			 : count_bundle(out, s, v, &c->u.set_trust_bundle, e);
 	}
+	if (rc != E_OK || rotates ||
+	    (rc = foresight_make(f, s, commands, n, e)) != E_OK)
+		return rc;
+	return count_issuers(out, s, &(struct ending){f, commands, n}, e);
+}
+
+static enum code start(struct cutoff *c, struct err *e)
+{
+	*c = (struct cutoff){
+	    .holders = json_object(), .descendants.holders = json_object()};
+	return c->holders == NULL || c->descendants.holders == NULL
+		   ? err_nomem(e)
+		   : E_OK;
 }
 
 enum code cutoff_count(struct cutoff *out, struct session *s,
     const struct ca_admin *commands, size_t n, struct err *e)
 {
-	enum code rc = E_OK;
+	struct foresight f = {0};
+	enum code rc = start(out, e);
 
-	*out = (struct cutoff){.holders = json_object(),
-	    .by_rule = n == 1 && commands->kind == CA_ADMIN_REVOKE &&
-		       commands->u.revoke.by == CA_REVOKE_NAMESPACE &&
-		       name_is_label(commands->u.revoke.what)};
-	if (out->holders == NULL)
-		return err_nomem(e);
-	for (const struct ca_admin *c = commands;
-	     rc == E_OK && c < commands + n; c++) {
-		if (c->kind == CA_ADMIN_REVOKE &&
-		    (out->by_rule || !scope_is_kind(c->u.revoke.by)))
-			rc = count_revocation(out, s, &c->u.revoke, e);
-		else if (ca_changes_trust(c->kind) ||
-			 c->kind == CA_ADMIN_SUSPEND)
-			rc = count_change(out, s, c, e);
-	}
+	if (rc == E_OK)
+		rc = count_stopped(out, &f, s, commands, n, e);
+	foresight_free(&f);
 	return rc;
 }
 
-/* ---- In words ---- */
-
-static int by_name(const void *a, const void *b)
+json_t *cutoff_descendants_json(const struct cutoff *c)
 {
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
+	return json_pack("{s:I, s:b, s:O}", "certificates",
+	    (json_int_t)c->descendants.certs, "revoked", c->descendants.revoked,
+	    "holders", c->descendants.holders);
 }
 
-static void print_holders(FILE *f, const struct cutoff *c, bool all)
+/* ---- Counting and saying ---- */
+
+enum telling { TELL_ALWAYS, TELL_IF_ANY, TELL_OF_CLUSTERS };
+
+static void tell_count(FILE *f, struct session *s, const struct cutoff *c,
+    const struct ca_admin *command, enum telling telling, const struct err *why)
 {
-	size_t n = json_object_size(c->holders), i = 0;
-	size_t named = all || n <= NAMED_MAX + 1 ? n : NAMED_MAX;
-	const char **names = (const char **)calloc(n + 1, sizeof(*names));
-	const char *name;
-	json_t *value;
-
-	if (names == NULL) {
-		(void)fprintf(f, "%zu workloads", n);
-		return;
-	}
-	json_object_foreach(c->holders, name, value) names[i++] = name;
-	qsort((void *)names, n, sizeof(*names), by_name);
-	for (i = 0; i < named; i++)
-		(void)fprintf(f, "%s%s",
-		    i == 0       ? ""
-		    : i + 1 == n ? " and "
-				 : ", ",
-		    names[i]);
-	if (named < n)
-		(void)fprintf(
-		    f, " and %zu more (--verbose lists all)", n - named);
-	free((void *)names);
-}
-
-static void print_none(FILE *f, struct session *s, const struct cutoff *c,
-    const struct ca_admin *command)
-{
-	if (c->partial)
-		(void)fputs(
-		    "There are too many certificates to tell which would "
-		    "stop working.\n",
-		    f);
-	else if (command->kind == CA_ADMIN_REVOKE && c->revoked_before == 0)
-		target_tell_unknown(f, s, &command->u.revoke);
-	else
-		(void)fputs(
-		    "No valid certificate that is known would stop working.\n",
-		    f);
-}
-
-static void print_count(FILE *f, const struct cutoff *c, bool all)
-{
-	static const char *const effects[] = {
-	    [CUTOFF_STOPS] = "would stop working",
-	    [CUTOFF_NOT_RENEWED] = "could no longer be renewed",
-	    [CUTOFF_OTHER_TOKENS] =
-		"came from tokens that this change may refuse",
-	    [CUTOFF_LACKS_ROOT] =
-		"went to pods before they could get the new root"};
-
-	if (c->renewals)
-		(void)fputs("That certificate and all its renewals would stop "
-			    "working: ",
-		    f);
-	else
-		(void)fprintf(f, "%s%s%llu valid certificate%s %s: ",
-		    c->by_rule ? "Where deny rules are on, " : "",
-		    !c->partial  ? ""
-		    : c->by_rule ? "at least "
-				 : "At least ",
-		    (unsigned long long)c->certs, c->certs == 1 ? "" : "s",
-		    effects[c->effect]);
-	print_holders(f, c, all);
-	(void)fputs(".\n", f);
-}
-
-static void print_result(FILE *f, struct session *s, const struct cutoff *c,
-    const struct ca_admin *command)
-{
-	if (c->unlogged) {
-		(void)fputs(
-		    "Every certificate that istiod has issued with this CA "
-		    "would stop working. They are not in the log.\n",
-		    f);
-		return;
-	}
-	if (json_object_size(c->holders) == 0) {
-		if (c->effect == CUTOFF_STOPS ||
-		    c->effect == CUTOFF_LACKS_ROOT || c->partial)
-			print_none(f, s, c, command);
-		return;
-	}
-	print_count(f, c, cli_flag(s->args, "--verbose"));
-	if (command->kind == CA_ADMIN_REVOKE &&
-	    command->u.revoke.by == CA_REVOKE_MANY &&
-	    command->u.revoke.many.issuers_n > 0)
-		(void)fputs("So would their renewals by other issuers.\n", f);
-	if (c->effect == CUTOFF_NOT_RENEWED)
-		(void)fputs("Their pods would fail when those expire, and new "
-			    "pods would get none.\n",
-		    f);
-	else if (c->effect == CUTOFF_OTHER_TOKENS)
-		(void)fputs("Unless the cluster's tokens fit the new settings, "
-			    "its pods would get no more certificates.\n",
-		    f);
-	else if (c->effect == CUTOFF_LACKS_ROOT)
-		(void)fputs(
-		    "Until they restart or renew, those pods can reject "
-		    "peers that have a newer certificate.\n",
-		    f);
-	else if (command->kind == CA_ADMIN_SUSPEND)
-		(void)fputs(
-		    "Proxies would refuse every certificate of these issuers, "
-		    "as a client and as a server, also if it is in no log.\n",
-		    f);
-	else if (command->kind != CA_ADMIN_REVOKE)
-		(void)fprintf(f,
-		    "Their pods would fail every new connection until they "
-		    "restart or renew.%s\n",
-		    c->unserved ? " Their cluster gets no certificates now; "
-				  "quorate status says why."
-		    : c->restartable ? " Unless the issuer's key is stolen, "
-				       "restart them first."
-				     : "");
-}
-
-void cutoff_print(FILE *f, struct session *s, const struct cutoff *c,
-    const struct ca_admin *command)
-{
-	bool one = c->replaced == 1;
-
-	if (json_object_size(c->holders) > 0 || c->partial ||
-	    (c->replaced == 0 && !c->delegated))
-		print_result(f, s, c, command);
-	if (c->replaced > 0)
-		(void)fprintf(f,
-		    "%llu %spod%s without a newer certificate seem%s to be "
-		    "replaced, but would be cut off if %s.\n",
-		    (unsigned long long)c->replaced,
-		    c->certs > 0 ? "more " : "", one ? "" : "s", one ? "s" : "",
-		    one ? "it still runs" : "they still run");
-	if (c->delegated)
-		(void)fputs(
-		    "The workloads of an istiod with a CA from the previous "
-		    "root may be cut off. The log does not have their "
-		    "certificates; see docs/how-to/delegate-to-istiod.md.\n",
-		    f);
-}
-
-static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
-    size_t n, bool also_none)
-{
-	struct cutoff c;
-	struct err why = {0};
-
-	if (cutoff_count(&c, s, commands, n, &why) != E_OK) {
+	if (why != NULL) {
 		(void)fputs(
 		    "It is not known which certificates would stop working: ",
 		    f);
-		output_text(f, why.text);
+		output_text(f, why->text);
 		(void)fputs(".\n", f);
-	} else if (c.applies && (also_none || c.certs + c.replaced > 0 ||
-				    c.unlogged || c.partial)) {
-		cutoff_print(f, s, &c, commands);
+	} else if (c->applies &&
+		   (telling != TELL_IF_ANY || c->unlogged || c->partial ||
+		       c->certs + c->replaced + c->descendants.certs > 0)) {
+		cutoff_print(f, s, c, command);
 	}
-	cutoff_free(&c);
 }
 
-/* Each cluster's change has an effect of its own. */
-static void tell_each(FILE *f, struct session *s,
-    const struct ca_admin *commands, size_t n, bool also_none)
+static bool ends_issuers(const struct ca_admin *c)
 {
-	size_t from = 0;
+	return c->kind == CA_ADMIN_SUSPEND || c->kind == CA_ADMIN_REVOKE_ISSUER;
+}
 
-	for (size_t i = 0; i <= n; i++) {
-		if (i < n && commands[i].kind != CA_ADMIN_SET_CLUSTER)
-			continue;
-		if (i > from)
-			tell(f, s, commands + from, i - from, also_none);
-		if (i < n)
-			tell(f, s, commands + i, 1, also_none);
-		from = i + 1;
+/* Each cluster's change has an effect of its own.  Commands that the log would
+ * refuse have none, and the checks of a change say so. */
+static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
+    size_t n, enum telling telling)
+{
+	struct foresight seen = {0};
+	struct err why = {0};
+	struct cutoff c;
+	enum code rc = start(&c, &why);
+
+	if (rc == E_OK)
+		rc = telling == TELL_OF_CLUSTERS
+			 ? foresight_make(&seen, s, commands, n, &why)
+			 : count_stopped(&c, &seen, s, commands, n, &why);
+	if (!seen.refused || (ends_issuers(commands) && telling == TELL_ALWAYS))
+		tell_count(
+		    f, s, &c, commands, telling, rc != E_OK ? &why : NULL);
+	cutoff_free(&c);
+	for (size_t i = 0; seen.is != NULL && i < seen.was->clusters_n; i++) {
+		if ((rc = start(&c, &why)) == E_OK)
+			rc = count_cluster(
+			    &c, s, &seen, &seen.was->clusters[i], &why);
+		tell_count(
+		    f, s, &c, commands, telling, rc != E_OK ? &why : NULL);
+		cutoff_free(&c);
 	}
+	foresight_free(&seen);
 }
 
 void cutoff_tell(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
 {
-	tell_each(f, s, commands, n, true);
+	tell(f, s, commands, n, TELL_ALWAYS);
 }
 
 void cutoff_warn(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
 {
-	tell_each(f, s, commands, n, false);
+	tell(f, s, commands, n, TELL_IF_ANY);
+}
+
+void cutoff_tell_clusters(
+    FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < n; i++)
+		any |= commands[i].kind == CA_ADMIN_SET_CLUSTER ||
+		       commands[i].kind == CA_ADMIN_SET_NODE;
+	if (any)
+		tell(f, s, commands, n, TELL_OF_CLUSTERS);
 }

@@ -9,7 +9,15 @@ enum cutoff_effect {
 	CUTOFF_STOPS,        /* peers refuse the certificates */
 	CUTOFF_NOT_RENEWED,  /* their cluster may no longer ask for them */
 	CUTOFF_OTHER_TOKENS, /* it needs other service-account tokens */
+	CUTOFF_NO_TOKENS,    /* none of its tokens would be accepted */
 	CUTOFF_LACKS_ROOT,   /* their pods have not loaded the next root */
+};
+
+/* What other issuers have renewed from the certificates of ended ones. */
+struct cutoff_descendants {
+	uint64_t certs;
+	json_t *holders;
+	bool revoked; /* otherwise they stay valid, and are counted only here */
 };
 
 /* Starts as {0}. */
@@ -26,16 +34,19 @@ struct cutoff {
 	uint64_t revoked_before; /* unexpired ones that they also name */
 	uint64_t until_s;        /* when the last of both expires */
 	json_t *holders;         /* {NAME: true}: workloads, or other names */
+	struct cutoff_descendants descendants;
 	/* For a step of a root rotation. */
 	json_t *pods;      /* of stranded_if(), and the session's */
 	uint64_t replaced; /* those that do not count, because they seem gone */
 	bool delegated;    /* an istiod has a CA of the previous root */
 };
 
-/* Counts what the session's node knows.  Free *out also after an error. */
+/* Counts what the session's node knows, but not for changes of clusters.
+ * Free *out also after an error. */
 enum code cutoff_count(struct cutoff *out, struct session *s,
     const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 void cutoff_free(struct cutoff *c);
+json_t *cutoff_descendants_json(const struct cutoff *c);
 
 /* Says what cutoff_count() has found for commands that begin with that one. */
 void cutoff_print(FILE *f, struct session *s, const struct cutoff *c,
@@ -46,6 +57,10 @@ void cutoff_tell(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
 /* The same, but nothing if it is known that no certificate is affected. */
 void cutoff_warn(
+    FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
+
+/* As cutoff_tell, only for the clusters that would get fewer certificates. */
+void cutoff_tell_clusters(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
 
 /* Is it the certificate of an Istio workload? */

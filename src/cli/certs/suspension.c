@@ -6,6 +6,7 @@
 #include "ca/apply/custody.h"
 #include "ca/apply/suspend.h"
 #include "ca/model/names.h"
+#include "cli/certs/cutoff.h"
 #include "cli/certs/stranded.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -37,7 +38,8 @@ void suspension_name(
 
 		buf_printf(out, "%s node %llu (%.*s)", i > 0 ? " and" : "",
 		    (unsigned long long)who.now,
-		    SPAN_ARG(who.node != NULL ? who.node->cluster : span_str("unknown")));
+		    SPAN_ARG(who.node != NULL ? who.node->cluster
+					      : span_str("unknown")));
 	}
 }
 
@@ -55,7 +57,8 @@ static enum code suppose(
 		return rc;
 	for (size_t i = 0; i < c->u.suspend.n; i++)
 		(void)suspensions_put(
-		    &all, (struct suspension){.node = ca_who(v, c->u.suspend.nodes[i]).now});
+		    &all, (struct suspension){
+			      .node = ca_who(v, c->u.suspend.nodes[i]).now});
 	json_set(*status, "suspended",
 	    json_suspensions(v, &all, clock_unix_ms() / 1000));
 	return json_failed(*status) ? err_nomem(e) : E_OK;
@@ -138,6 +141,17 @@ void suspension_warn(FILE *f, const struct ca_view *v, const struct ca_admin *c)
 	}
 }
 
+/* The list of pods has only those with a certificate of the issuers. */
+static bool spares_descendants(struct session *s, const struct ca_admin *c)
+{
+	struct cutoff cost;
+	bool spares = cutoff_count(&cost, s, c, 1, &(struct err){0}) == E_OK &&
+		      !cost.descendants.revoked;
+
+	cutoff_free(&cost);
+	return spares;
+}
+
 void suspension_tell(FILE *f, struct session *s, const struct ca_admin *c)
 {
 	const struct ca_view *v;
@@ -160,7 +174,7 @@ void suspension_tell(FILE *f, struct session *s, const struct ca_admin *c)
 		    "These pods are in healthy clusters, and would fail every "
 		    "new connection until they restart:",
 		    pods);
-		if (json_array_size(pods) == 0)
+		if (json_array_size(pods) == 0 && spares_descendants(s, c))
 			(void)fputs("No pod in a healthy cluster is known to "
 				    "need a restart.\n",
 			    f);

@@ -1,6 +1,6 @@
-/* suspension.h -- What the suspension of a node's issuers would do.  The command,
- * `sign` and `submit` all use it.  Each function
- * takes a suspension or its lift. */
+/* suspension.h -- What the suspension of a node's issuers would do.  The
+ * command, `sign` and `submit` all use it.  Each function takes a suspension or
+ * its lift. */
 #ifndef QUORATE_CLI_CERTS_SUSPENSION_H
 #define QUORATE_CLI_CERTS_SUSPENSION_H
 

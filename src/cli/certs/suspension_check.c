@@ -159,7 +159,8 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 		    "accept again: %s, or add --force",
 		    (unsigned long long)node, output_string(row, "cluster"),
 		    due ? "lacks revoked certificates"
-			: "may lack revoked certificates that it issued offline",
+			: "may lack revoked certificates that it issued "
+			  "offline",
 		    member ? "let that node run and sign it first"
 			   : "that node is removed, so revoke its issuers "
 			     "instead");

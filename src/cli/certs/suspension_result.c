@@ -58,8 +58,8 @@ static enum reach reach_of(const struct round *r, const json_t *status)
 	const struct ca_suspend *c = &r->sent->command->u.suspend;
 
 	for (size_t i = 0; i < c->n; i++)
-		if ((json_suspension_of_node(status, ca_who(r->v, c->nodes[i]).now) == NULL) !=
-		    is_lift(r))
+		if ((json_suspension_of_node(status,
+			 ca_who(r->v, c->nodes[i]).now) == NULL) != is_lift(r))
 			return LACKS;
 	return json_is_true(json_object_get(status, "suspended_published"))
 		   ? PUBLISHED

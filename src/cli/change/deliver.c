@@ -118,8 +118,9 @@ static size_t put_last(
 		bool is = false;
 
 		for (size_t k = 0; k < c->n; k++)
-			is |=
-			    is_address_of(ca_view_node(v, ca_who(v, c->nodes[k]).now), server);
+			is |= is_address_of(
+			    ca_view_node(v, ca_who(v, c->nodes[k]).now),
+			    server);
 		if (is)
 			continue;
 		s->servers[i] = s->servers[others];

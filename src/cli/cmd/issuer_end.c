@@ -116,9 +116,10 @@ static enum code preview(struct cli_args *a, struct session *s,
 	}
 	if (rc == E_OK && dry && a->form == FORM_JSON) {
 		if ((rc = cutoff_count(&c, s, all, n, e)) == E_OK)
-			rc = output_pack(a, e, "{s:b, s:I, s:b, s:b, s:O}", "dry_run",
+			rc = output_pack(a, e, "{s:b, s:I, s:b, s:b, s:O, s:o}", "dry_run",
 			    true, "certificates", (json_int_t)c.certs,
-			    "partial", c.partial, "unlogged", c.unlogged, "holders", c.holders);
+			    "partial", c.partial, "unlogged", c.unlogged, "holders", c.holders,
+			    "descendants", cutoff_descendants_json(&c));
 	} else if (rc == E_OK) {
 		if (dry)
 			fprintf(a->out,

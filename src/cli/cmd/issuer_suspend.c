@@ -87,9 +87,8 @@ static enum code find_nodes(const struct order *o, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	choose(o, v);
-	return o->command->u.suspend.n == 0
-		   ? refuse_nobody(o, v, e)
-		   : check_level(v, e);
+	return o->command->u.suspend.n == 0 ? refuse_nobody(o, v, e)
+					    : check_level(v, e);
 }
 
 /* A node that was removed is probably the stolen one, so it takes --node. */
@@ -115,8 +114,9 @@ static enum code refuse_no_lift(
 	return err_set(e, E_NOTFOUND,
 	    "no %snode of cluster %.63s is suspended%s",
 	    o->node != 0 ? "such " : "", o->cluster,
-	    o->node == 0 && removed ? "; for one that was removed, add --node ID"
-				    : "");
+	    o->node == 0 && removed
+		? "; for one that was removed, add --node ID"
+		: "");
 }
 
 /* The lift names only what is suspended, and the entry as of which it is. */
@@ -161,10 +161,11 @@ static enum code preview_in_json(const struct order *o, struct err *e)
 		(void)json_array_append_new(nodes, json_u64(c->nodes[i]));
 	if (rc == E_OK &&
 	    (rc = suspension_pods(o->s, o->command, &pods, e)) == E_OK)
-		rc = output_pack(o->a, e, "{s:b, s:O, s:I, s:b, s:O, s:O}",
+		rc = output_pack(o->a, e, "{s:b, s:O, s:I, s:b, s:O, s:O, s:o}",
 		    "dry_run", true, "nodes", nodes, "certificates",
 		    (json_int_t)cost.certs, "partial", cost.partial, "holders",
-		    cost.holders, "pods", pods);
+		    cost.holders, "pods", pods, "descendants",
+		    cutoff_descendants_json(&cost));
 	json_decref(nodes);
 	cutoff_free(&cost);
 	return rc;

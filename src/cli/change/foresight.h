@@ -1,0 +1,21 @@
+/* foresight.h -- Trust as it would be after commands, by the log's own rules on
+ * a copy of the session's state.  Previews compare the two views (ADR 113). */
+#ifndef QUORATE_CLI_CHANGE_FORESIGHT_H
+#define QUORATE_CLI_CHANGE_FORESIGHT_H
+
+#include "cli/session/session.h"
+
+/* The views last until foresight_free. */
+struct foresight {
+	const struct ca_view *was, *is;
+	bool refused; /* by those rules; the error says why */
+	struct ca_replay *before, *after;
+};
+
+/* The commands change trust or suspend, and may lack the root's CRL.  Free *out
+ * also after an error. */
+enum code foresight_make(struct foresight *out, struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
+void foresight_free(struct foresight *f);
+
+#endif
