@@ -358,16 +358,15 @@ static void warn_of(struct buf *out, const struct ca_view *v,
 		    "a leaked key of shared issuer %s could impersonate istiod "
 		    "or a node as %s: replace it with quorate issuer share "
 		    "--rotate --permit DOMAINS, and revoke it once its "
-		    "certificates are "
-		    "renewed" PAGE,
+		    "clients have enrolled again" PAGE,
 		    key_id, text_shown(shown, span_str(x.name)));
 	if (only == NULL && lacks_crl(v, is))
 		buf_printf(out,
 		    "shared issuer %s names no CRL of its own, so clients may "
 		    "never learn of its revocation: %sreplace it with quorate "
 		    "policy set --issuer-crl-url URL and quorate issuer share "
-		    "--rotate, and revoke it once its certificates are "
-		    "renewed" PAGE,
+		    "--rotate, and revoke it once its clients have "
+		    "enrolled again" PAGE,
 		    key_id,
 		    v->level < CA_LEVEL_1_2 ? "finalize the upgrade, " : "");
 }

@@ -24,7 +24,14 @@ static bool check_custody(
 {
 	const struct ca_custody *had =
 	    ca_custody_of(v, ca_view_issuer(v, c->issuer));
+	const struct ca_who first = ca_who(v, c->first);
 
+	if (first.node != NULL && had->first != c->first &&
+	    !ca_has_right(first, CA_IS_MEMBER))
+		return forbid(out, CA_CONFLICT,
+		    "node %llu was removed, so it cannot get the shared "
+		    "issuer's key",
+		    (unsigned long long)c->first);
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		uint64_t id = v->nodes[i].id;
 		bool gains = (c->first == id && had->first != id) ||

@@ -121,10 +121,11 @@ enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 		    "their issuer_key, or run quorate issuer share --hsm no");
 	return err_set(e, E_UNAVAILABLE,
 	    "the shared issuer is signed, but does not issue yet: its key must "
-	    "be on %llu voters, and is on %zu of the nodes. Start the others "
+	    "be on %llu voters, and is on %zu of the nodes. Start the others%s "
 	    "(quorate member list), and run quorate issuer share again",
 	    (unsigned long long)output_number(*row, "holders_needed"),
-	    json_array_size(json_object_get(*row, "holders")));
+	    json_array_size(json_object_get(*row, "holders")),
+	    v->suspended.n > 0 ? ", remove the suspended ones" : "");
 }
 
 static enum code await(struct cli_args *a, struct session *s, bool made,
