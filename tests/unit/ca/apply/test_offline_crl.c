@@ -433,12 +433,12 @@ TEST(with_key_copies_a_nodes_own_issuer_has_a_ceiling_on_its_numbers)
 }
 
 /* Node 3 becomes the heir of node 2, whose issuer is then the signer. */
-static void restore_node_2(void)
+static void restore_node_2_at(uint32_t level)
 {
 	struct ca_admin restore = {
 	    .kind = CA_ADMIN_RESTORE, .u.restore.lost = 2};
 
-	scene_start_offline(2, CA_LEVEL_1_3);
+	scene_start_offline(2, level);
 	keep_key_copies();
 	fill_node(&w, &restore.u.restore.heir, 3);
 	restore.u.restore.heir.cluster = S("cluster2");
@@ -450,7 +450,7 @@ TEST(a_lost_nodes_crl_does_not_free_a_number_that_its_heir_may_have_signed)
 {
 	uint64_t frozen;
 
-	restore_node_2();
+	restore_node_2_at(CA_LEVEL_1_3);
 	assert_int_equal(logged()->dirty_index, w.index);
 	frozen = ceiling() + 1;
 	pass_s(2);
@@ -465,8 +465,68 @@ TEST(a_lost_nodes_crl_does_not_free_a_number_that_its_heir_may_have_signed)
 
 TEST(an_heir_stays_one_when_operators_change_its_record)
 {
-	restore_node_2();
+	restore_node_2_at(CA_LEVEL_1_3);
 	COMMAND(
 	    cmd_node(&w, 3), c.u.set_node.cluster = S("cluster2"), CA_OK, "");
 	assert_int_equal(ca_view_node(view(), 3)->heir_of, 2);
+}
+
+/* A certificate of the lost journal. */
+static struct ca_entry *unlogged(void)
+{
+	struct ca_entry *leaf = world_issue(&w, WEB);
+
+	issuer_id(&w, 2, leaf->u.issue.issuer);
+	world_bind(leaf);
+	return leaf;
+}
+
+static void heir_signs_crl(void)
+{
+	pass_s(2);
+	ENTRY(world_freeze(&w, 2),
+	    en->u.freeze_crl.number = ca_crl_last_number(logged()) + 1, CA_OK,
+	    "");
+	APPLY(world_sign_crl(&w, 2));
+}
+
+TEST(from_level_10_an_heir_keeps_the_entries_that_have_no_record)
+{
+	for (uint32_t level = CA_LEVEL_1_3; level <= CA_LEVEL_1_4; level++) {
+		struct ca_entry *leaf;
+		uint64_t until_s;
+
+		restore_node_2_at(level);
+		leaf = unlogged();
+		OFFLINE(list(leaf), CA_OK, "");
+		until_s = logged()->next_s;
+		heir_signs_crl();
+		heir_signs_crl();
+		assert_int_equal(is_listed(leaf), level == CA_LEVEL_1_4);
+		pass_s(until_s - now_s() + DAY_S);
+		heir_signs_crl();
+		pass_s(CA_CRL_LIFE_S);
+		heir_signs_crl();
+		heir_signs_crl();
+		assert_false(is_listed(leaf));
+	}
+}
+
+TEST(from_level_10_a_crl_that_comes_after_the_heirs_first_still_revokes)
+{
+	for (uint32_t level = CA_LEVEL_1_3; level <= CA_LEVEL_1_4; level++) {
+		const bool takes = level == CA_LEVEL_1_4;
+		struct ca_entry *leaf, *crl;
+
+		restore_node_2_at(level);
+		leaf = unlogged();
+		begin();
+		list(leaf);
+		crl = signed_draft();
+		heir_signs_crl();
+		ENTRY(crl, 0, takes ? CA_OK : CA_REPEATED, "");
+		ENTRY(crl, 0, CA_REPEATED, "");
+		heir_signs_crl();
+		assert_int_equal(is_listed(leaf), takes);
+	}
 }

@@ -1,0 +1,69 @@
+#!/bin/bash
+# What the command line lets a suspended node or a witness node have, at feature levels 9 and 10.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/approval.sh
+. "$ROOT/tests/approval.sh"
+# shellcheck source=tests/outage.sh
+. "$ROOT/tests/outage.sh"
+# shellcheck source=tests/suspension.sh
+. "$ROOT/tests/suspension.sh"
+world_new
+cd "$T" || exit 1
+phrase=(--passphrase-file passphrase)
+WITNESS='witness node of cluster south can get identities.*quorate cluster remove south'
+
+issuers_of_west() {
+	q issuer list -o json | holds '[.issuers[] | select(.name == "west")] | length'
+}
+
+gains_nothing() { # level status-of-issuer-share what-it-says
+	local before
+	before=$(issuers_of_west)
+	expect 1 "$1: it is not the issuing node that is left" 'force' q member remove east
+	expect 1 "$1: nor are its issuers" 'force' q issuer retire east
+	expect 1 "$1: it gets no issuer" 'suspended' q issuer rotate west "${phrase[@]}"
+	same "$1: so it has the same ones" "$before" "$(issuers_of_west)"
+	expect 1 "$1: it does not become the leader" 'suspended' q member transfer west
+	expect "$2" "$1: a shared issuer is signed" "$3" q issuer share "${phrase[@]}"
+	check "$1: without giving it the key" prints_nothing find west -name 'wrap-*'
+	check "$1: or sharing it later" stays 2 json_of \
+		'all(.issuers[] | select(.holders); .holders | index(2) | not)' issuer list
+}
+
+must "a trust domain at level 9" domain_new east --level 9 "$(publishes east)"
+must "west joins" node_join west
+must "east's tokens are taken" cluster_keys east
+
+# ---- A witness node ----
+
+must "south's cluster is registered" q cluster add south
+must "its node joins as a witness" node_join south --witness
+check "level 9 lets it choose the keys, which raises an alarm" wait_for 20 alarms east "$WITNESS"
+must "the alarm's command is run" q cluster remove south
+check "which ends it" wait_for 20 alarm_over east "$WITNESS"
+check "the witness still votes" node_voter south
+
+# ---- A suspended node ----
+
+must "west is suspended while it runs" q issuer suspend west --force --yes
+gains_nothing 9 1 'does not issue yet.*remove the suspended'
+must "the shared issuer is revoked" q issuer revoke nodes.shared "${phrase[@]}"
+must "the upgrade is finalized" wait_for 20 q_all upgrade finalize
+gains_nothing 10 0 'on 1 node'
+
+# ---- With two signatures ----
+
+must "south's cluster is registered again" q_all cluster add south
+check "level 10 lets its witness choose no keys" stays 2 alarm_over east "$WITNESS"
+must "another witness asks to join" node_ask north --witness
+must "bob is an administrator" q operator add bob --new bob
+must "changes need two signatures" q policy set --admin-signatures 2
+must "a lift is requested and signed" asks_and_signs lift.pem issuer suspend west --lift
+must "west is then removed" approved member remove west
+expect 1 "the lift is not submitted" 'removed' q submit lift.pem
+must "the other witness's admission is requested" wait_for 20 asks admit.pem issuer approve north
+expect 0 "the signer's review says that it is a witness" 'asks to admit witness node' as_bob sign admit.pem --yes
+finish
