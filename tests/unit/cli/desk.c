@@ -1,6 +1,7 @@
 #include "desk.h"
 
 #include "base/clock.h"
+#include "cli/change/foresight.h"
 #include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -359,4 +360,19 @@ enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
 		       !commands->force
 		   ? left_without_node(s, &(struct ca_view){0}, gone->id, e)
 		   : E_OK;
+}
+
+/* For the same reason, a preview finds that view before and after. */
+enum code __wrap_foresight_make(struct foresight *out, struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e);
+enum code __wrap_foresight_make(struct foresight *out, struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e)
+{
+	enum code rc;
+
+	(void)commands, (void)n;
+	*out = (struct foresight){0};
+	rc = __wrap_session_trust(s, &out->was, e);
+	out->is = out->was;
+	return rc;
 }

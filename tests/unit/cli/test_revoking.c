@@ -181,7 +181,8 @@ TEST(a_selection_is_signed_as_it_was_said)
 	assert_int_equal(r->many.cluster.len, 0);
 	assert_int_equal(r->many.since_ms, 1769817600000);
 	MUST(hex_decode(east, sizeof(east), KEY_A, &err));
-	assert_int_equal(r->many.issuers_n, 1);
+	/* A revoked issuer of that name may have renewals by others. */
+	assert_int_equal(r->many.issuers_n, 2);
 	assert_memory_equal(r->many.issuers[0], east, sizeof(east));
 }
 
