@@ -64,18 +64,35 @@ static bool check_cluster_key(
 	return ca_gain_check(v, member, "have a CA in its cluster", out);
 }
 
+static bool shares_key(const struct ca_cluster *a, const struct ca_cluster *b)
+{
+	for (size_t i = 0; i < a->keys_n; i++)
+		for (size_t k = 0; k < b->keys_n; k++)
+			if (span_eq(a->keys[i].spki, b->keys[k].spki))
+				return true;
+	return false;
+}
+
+/* Keys that administrators sign for no longer end with the node that chose
+ * them. */
 static bool check_token_keys(
     const struct ca_view *v, const struct ca_cluster *c, struct ca_result *out)
 {
-	return c->keys_node == 0 ||
-	       (ca_gain_check(v, c->keys_node,
-		    "report service-account signing keys", out) &&
-		   (ca_may_report_keys(
-			v, c->keys_node, ca_view_cluster(v, c->name)) ||
-		       forbid(out, CA_NOT_ALLOWED,
-			   "a witness node cannot report service-account "
-			   "signing keys; administrators register them with "
-			   "quorate cluster set-jwks")));
+	const struct ca_cluster *had = ca_view_cluster(v, c->name);
+
+	if (c->keys_node == 0)
+		return had == NULL || had->removed || c->removed ||
+		       !shares_key(had, c) ||
+		       ca_gain_check(v, had->keys_node,
+			   "have its cluster's signing keys confirmed", out);
+	if (!ca_gain_check(
+		v, c->keys_node, "report service-account signing keys", out))
+		return false;
+	return ca_may_report_keys(v, c->keys_node, had) ||
+	       forbid(out, CA_NOT_ALLOWED,
+		   "a witness node cannot report service-account signing "
+		   "keys; administrators register them with quorate cluster "
+		   "set-jwks");
 }
 
 /* Without a default, so that the compiler asks about a new command. */

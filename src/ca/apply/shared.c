@@ -105,6 +105,10 @@ struct ca_holders ca_shared_holders(
 		h.voters += holds && votes;
 	}
 	h.needed = issuing == 2 && voters == 2 ? 2 : (voters + 1) / 2;
+	/* A suspension must not stop the holders that are left. */
+	if (v->level >= CA_LEVEL_1_4 && v->suspended.n > 0 && issuing > 0 &&
+	    issuing < h.needed)
+		h.needed = issuing;
 	if (c->clusters_n > 0 && chosen < h.needed)
 		h.needed = chosen > 0 ? chosen : 1;
 	return h;

@@ -44,7 +44,9 @@ enum code review_own(struct session *s, const struct ca_admin *commands,
 		changes_print(output_later(s->err), s->change->values);
 	}
 	if (rc == E_OK && k.refusal.code == E_OK)
-		cutoff_tell_clusters(s->err, s, commands, n);
+		cutoff_tell_order(s->err, s,
+		    &(struct cutoff_order){.commands = commands, .n = n},
+		    CUTOFF_OF_CLUSTERS);
 	return rc;
 }
 
@@ -239,7 +241,9 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 			if (env->commands[i].kind == CA_ADMIN_RESTORE)
 				restoring_tell_effect(
 				    f, r->v, &env->commands[i].u.restore);
-		cutoff_tell(f, s, k.commands, k.n);
+		cutoff_tell_order(f, s,
+		    &(struct cutoff_order){k.commands, k.n, k.decided_on},
+		    CUTOFF_ALWAYS);
 		suspension_tell(f, s, env->commands);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);
 		revoke_answer_tell_outlasting(f, s, env->commands);

@@ -387,7 +387,9 @@ static enum code dispatch(
 			: "not submitted");
 	if (!r->logged && k.refusal.code == E_OK &&
 	    ca_changes_trust(k.commands->kind))
-		cutoff_warn(a->err, s, k.commands, k.n);
+		cutoff_tell_order(a->err, s,
+		    &(struct cutoff_order){k.commands, k.n, k.decided_on},
+		    CUTOFF_IF_ANY);
 	/* A node without a quorum may not know a signer whom the others count.
 	 */
 	if (!r->logged &&

@@ -500,15 +500,18 @@ static bool is_root_step(const struct ca_view *v, const struct ca_admin *c)
 {
 	return c->kind == CA_ADMIN_SET_ROOT ||
 	       (c->kind == CA_ADMIN_SET_TRUST_BUNDLE &&
+		   c->u.set_trust_bundle.certs_n == 0 &&
 		   span_eq(
 		       c->u.set_trust_bundle.trust_domain, v->trust_domain));
 }
 
 /* f->is stays NULL if the commands are revocations or a step of a rotation. */
 static enum code count_stopped(struct cutoff *out, struct foresight *f,
-    struct session *s, const struct ca_admin *commands, size_t n, struct err *e)
+    struct session *s, const struct cutoff_order *o, struct err *e)
 {
-	const struct ca_admin *c, *end = commands + n;
+	const struct ca_admin *commands = o->commands, *c,
+			      *end = commands + o->n;
+	const size_t n = o->n;
 	const struct ca_view *v;
 	bool rotates = false;
 	enum code rc = E_OK;
@@ -533,7 +536,7 @@ static enum code count_stopped(struct cutoff *out, struct foresight *f,
 			 : count_bundle(out, s, v, &c->u.set_trust_bundle, e);
 	}
 	if (rc != E_OK || rotates ||
-	    (rc = foresight_make(f, s, commands, n, e)) != E_OK)
+	    (rc = foresight_make(f, s, commands, n, o->decided_on, e)) != E_OK)
 		return rc;
 	return count_issuers(out, s, &(struct ending){f, commands, n}, e);
 }
@@ -554,7 +557,8 @@ enum code cutoff_count(struct cutoff *out, struct session *s,
 	enum code rc = start(out, e);
 
 	if (rc == E_OK)
-		rc = count_stopped(out, &f, s, commands, n, e);
+		rc = count_stopped(out, &f, s,
+		    &(struct cutoff_order){.commands = commands, .n = n}, e);
 	foresight_free(&f);
 	return rc;
 }
@@ -568,10 +572,9 @@ json_t *cutoff_descendants_json(const struct cutoff *c)
 
 /* ---- Counting and saying ---- */
 
-enum telling { TELL_ALWAYS, TELL_IF_ANY, TELL_OF_CLUSTERS };
-
 static void tell_count(FILE *f, struct session *s, const struct cutoff *c,
-    const struct ca_admin *command, enum telling telling, const struct err *why)
+    const struct ca_admin *command, enum cutoff_telling telling,
+    const struct err *why)
 {
 	if (why != NULL) {
 		(void)fputs(
@@ -580,7 +583,7 @@ static void tell_count(FILE *f, struct session *s, const struct cutoff *c,
 		output_text(f, why->text);
 		(void)fputs(".\n", f);
 	} else if (c->applies &&
-		   (telling != TELL_IF_ANY || c->unlogged || c->partial ||
+		   (telling != CUTOFF_IF_ANY || c->unlogged || c->partial ||
 		       c->certs + c->replaced + c->descendants.certs > 0)) {
 		cutoff_print(f, s, c, command);
 	}
@@ -591,30 +594,41 @@ static bool ends_issuers(const struct ca_admin *c)
 	return c->kind == CA_ADMIN_SUSPEND || c->kind == CA_ADMIN_REVOKE_ISSUER;
 }
 
+static bool changes_clusters(const struct cutoff_order *o)
+{
+	for (size_t i = 0; i < o->n; i++)
+		if (o->commands[i].kind == CA_ADMIN_SET_CLUSTER ||
+		    o->commands[i].kind == CA_ADMIN_SET_NODE)
+			return true;
+	return false;
+}
+
 /* Each cluster's change has an effect of its own.  Commands that the log would
  * refuse have none, and the checks of a change say so. */
-static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
-    size_t n, enum telling telling)
+void cutoff_tell_order(FILE *f, struct session *s, const struct cutoff_order *o,
+    enum cutoff_telling telling)
 {
 	struct foresight seen = {0};
 	struct err why = {0};
 	struct cutoff c;
 	enum code rc = start(&c, &why);
 
-	if (rc == E_OK)
-		rc = telling == TELL_OF_CLUSTERS
-			 ? foresight_make(&seen, s, commands, n, &why)
-			 : count_stopped(&c, &seen, s, commands, n, &why);
-	if (!seen.refused || (ends_issuers(commands) && telling == TELL_ALWAYS))
+	if (rc == E_OK && telling != CUTOFF_OF_CLUSTERS)
+		rc = count_stopped(&c, &seen, s, o, &why);
+	else if (rc == E_OK && changes_clusters(o))
+		rc = foresight_make(
+		    &seen, s, o->commands, o->n, o->decided_on, &why);
+	if (!seen.refused ||
+	    (telling == CUTOFF_ALWAYS && ends_issuers(&o->commands[o->n - 1])))
 		tell_count(
-		    f, s, &c, commands, telling, rc != E_OK ? &why : NULL);
+		    f, s, &c, o->commands, telling, rc != E_OK ? &why : NULL);
 	cutoff_free(&c);
 	for (size_t i = 0; seen.is != NULL && i < seen.was->clusters_n; i++) {
 		if ((rc = start(&c, &why)) == E_OK)
 			rc = count_cluster(
 			    &c, s, &seen, &seen.was->clusters[i], &why);
 		tell_count(
-		    f, s, &c, commands, telling, rc != E_OK ? &why : NULL);
+		    f, s, &c, o->commands, telling, rc != E_OK ? &why : NULL);
 		cutoff_free(&c);
 	}
 	foresight_free(&seen);
@@ -623,23 +637,7 @@ static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
 void cutoff_tell(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
 {
-	tell(f, s, commands, n, TELL_ALWAYS);
-}
-
-void cutoff_warn(
-    FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
-{
-	tell(f, s, commands, n, TELL_IF_ANY);
-}
-
-void cutoff_tell_clusters(
-    FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
-{
-	bool any = false;
-
-	for (size_t i = 0; i < n; i++)
-		any |= commands[i].kind == CA_ADMIN_SET_CLUSTER ||
-		       commands[i].kind == CA_ADMIN_SET_NODE;
-	if (any)
-		tell(f, s, commands, n, TELL_OF_CLUSTERS);
+	cutoff_tell_order(f, s,
+	    &(struct cutoff_order){.commands = commands, .n = n},
+	    CUTOFF_ALWAYS);
 }

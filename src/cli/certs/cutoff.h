@@ -55,13 +55,20 @@ void cutoff_print(FILE *f, struct session *s, const struct cutoff *c,
  * that cut nobody off. */
 void cutoff_tell(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
-/* The same, but nothing if it is known that no certificate is affected. */
-void cutoff_warn(
-    FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
 
-/* As cutoff_tell, only for the clusters that would get fewer certificates. */
-void cutoff_tell_clusters(
-    FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
+struct cutoff_order {
+	const struct ca_admin *commands;
+	size_t n;
+	struct span decided_on; /* as for ca_replay_rebase; or empty */
+};
+enum cutoff_telling {
+	CUTOFF_ALWAYS,
+	CUTOFF_IF_ANY,     /* nothing if it is known that none is affected */
+	CUTOFF_OF_CLUSTERS /* only what clusters would no longer get */
+};
+/* The same for commands that may have waited for approval. */
+void cutoff_tell_order(FILE *f, struct session *s, const struct cutoff_order *o,
+    enum cutoff_telling telling);
 
 /* Is it the certificate of an Istio workload? */
 bool cutoff_is_of_mesh(const json_t *cert);

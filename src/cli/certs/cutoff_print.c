@@ -152,7 +152,7 @@ static void print_descendants(
 		(void)fprintf(f,
 		    "%llu renewal%s by other issuers would stay valid, because "
 		    "the upgrade to 1.4 is not finalized. To cut these holders "
-		    "off too, use quorate revoke --issuer: ",
+		    "off too, use quorate revoke --issuer KEY-ID: ",
 		    (unsigned long long)d->certs, one ? "" : "s");
 	print_holders(f, d->holders, all);
 	(void)fputs(".\n", f);

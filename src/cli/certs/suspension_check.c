@@ -161,9 +161,10 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 		    due ? "lacks revoked certificates"
 			: "may lack revoked certificates that it issued "
 			  "offline",
-		    member ? "let that node run and sign it first"
-			   : "that node is removed, so revoke its issuers "
-			     "instead");
+		    *runs && !due ? "wait until those have expired"
+		    : member      ? "let that node run and sign it first"
+			     : "that node is removed, so revoke its issuers "
+			       "instead");
 	}
 	return E_OK;
 }

@@ -19,7 +19,8 @@ static enum code copy_state(
 }
 
 enum code foresight_make(struct foresight *out, struct session *s,
-    const struct ca_admin *commands, size_t n, struct err *e)
+    const struct ca_admin *commands, size_t n, struct span decided_on,
+    struct err *e)
 {
 	enum code rc;
 
@@ -27,6 +28,7 @@ enum code foresight_make(struct foresight *out, struct session *s,
 	if ((rc = copy_state(&out->before, s, e)) != E_OK ||
 	    (rc = ca_replay_copy(&out->after, out->before, e)) != E_OK)
 		return rc;
+	ca_replay_rebase(out->after, decided_on);
 	rc = ca_replay_foresee(out->after, commands, n, e);
 	out->refused = rc == E_DENIED;
 	if (rc == E_OK)

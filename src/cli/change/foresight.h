@@ -12,10 +12,12 @@ struct foresight {
 	struct ca_replay *before, *after;
 };
 
-/* The commands change trust or suspend, and may lack the root's CRL.  Free *out
- * also after an error. */
+/* The commands change trust or suspend, and may lack the root's CRL.
+ * decided_on: as for ca_replay_rebase, or empty.  Free *out also after an
+ * error. */
 enum code foresight_make(struct foresight *out, struct session *s,
-    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
+    const struct ca_admin *commands, size_t n, struct span decided_on,
+    struct err *e) MUST_CHECK;
 void foresight_free(struct foresight *f);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "ca/model/descent.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
 
@@ -23,35 +24,67 @@ void suspended_report(struct node *n, struct front_status *out)
 	    all.changed + all.n == 0 || publish_has_crls_everywhere(n);
 }
 
+/* That node's journal may have a renewal of what another issuer has signed. */
+static bool ends_another(
+    const struct ca_view *v, const struct ca_admin *c, uint64_t node)
+{
+	for (size_t i = 0; v->level >= CA_LEVEL_1_4 && i < v->issuers_n; i++)
+		if (v->issuers[i].node != node &&
+		    descent_ends_at(v, c, &v->issuers[i]))
+			return true;
+	return false;
+}
+
 /* What cannot be read may be a revocation. */
-static bool may_revoke(const struct ca_trust_entry *act)
+static bool may_revoke(
+    const struct ca_view *v, const struct ca_trust_entry *t, uint64_t node)
 {
 	struct ca_entry *en = malloc(sizeof(*en));
 	struct wire_memory *mem = NULL;
 	bool may =
-	    en == NULL || wire_entry_decode(act->raw, en, &mem, NULL) != E_OK;
+	    en == NULL || wire_entry_decode(t->raw, en, &mem, NULL) != E_OK;
 
-	for (size_t i = 0; !may && i < en->u.admin.commands_n; i++)
-		may = en->u.admin.commands[i].kind == CA_ADMIN_REVOKE;
+	for (size_t i = 0;
+	     !may && en->kind == CA_ADMIN && i < en->u.admin.commands_n; i++)
+		may = en->u.admin.commands[i].kind == CA_ADMIN_REVOKE ||
+		      ends_another(v, &en->u.admin.commands[i], node);
 	wire_free(mem);
 	free(en);
 	return may;
 }
 
-bool suspended_is_confirmed(const struct node *n, const struct ca_crl *c)
+static bool revokes_nothing_after(
+    const struct node *n, uint64_t index, uint64_t node)
 {
-	struct ca_trust_entry act = {.index = windows_complete_upto(n, c)};
+	struct ca_trust_entry t = {.index = index};
 	uint64_t revoked;
 	enum code rc;
 
-	if (offline_revocations(n) > 0 && act.index != UINT64_MAX)
-		return false;
 	do
-		rc = act.index == UINT64_MAX
-			 ? E_NOTFOUND
-			 : ca_act_next(n->ca, act.index, &act, &revoked, NULL);
-	while (rc == E_OK && !may_revoke(&act));
+		rc = ca_act_next(n->ca, t.index, &t, &revoked, NULL);
+	while (rc == E_OK && !may_revoke(n->view, &t, node));
+	if (rc != E_NOTFOUND)
+		return false;
+	t.index = index;
+	do
+		rc = ca_trust_next(n->ca, t.index, &t, NULL);
+	while (rc == E_OK && !may_revoke(n->view, &t, node));
 	return rc == E_NOTFOUND;
+}
+
+/* No CRL of an heir speaks for the journal that was lost. */
+bool suspended_is_confirmed(const struct node *n, const struct ca_crl *c)
+{
+	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
+	uint64_t node = is != NULL ? is->node : 0;
+	uint64_t index = windows_complete_upto(n, c);
+	uint64_t lost = windows_lost_journal(n, node).complete_upto;
+
+	if (lost < index)
+		index = lost;
+	return index == UINT64_MAX ||
+	       (offline_revocations(n) == 0 &&
+		   revokes_nothing_after(n, index, node));
 }
 
 void suspended_alarm(

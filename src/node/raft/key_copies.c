@@ -406,7 +406,7 @@ enum restorable key_copies_judge(struct node *n, const struct ca_node *one,
 /* ---- The heir ---- */
 
 /* Anybody can repeat the heir's join request, so only its peer key opens this.
- */
+ * A suspended node's copy may be outdated. */
 void key_copies_hand_out(void *ctx, const struct ca_view *v,
     const struct ca_node *heir, struct buf *out)
 {
@@ -418,6 +418,7 @@ void key_copies_hand_out(void *ctx, const struct ca_view *v,
 
 	if (heir->heir_of != 0 &&
 	    ca_has_right(ca_who(v, heir->id), CA_IS_TRUSTED) &&
+	    ca_has_right(ca_who(v, n->id), CA_IS_TRUSTED) &&
 	    atomic_load(&n->key_copies.may_hand_out) &&
 	    read_file(n->dir, name_of(name, v, heir->id), &held, &file, &copy,
 		NULL) == E_OK &&

@@ -364,13 +364,15 @@ enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
 
 /* For the same reason, a preview finds that view before and after. */
 enum code __wrap_foresight_make(struct foresight *out, struct session *s,
-    const struct ca_admin *commands, size_t n, struct err *e);
+    const struct ca_admin *commands, size_t n, struct span decided_on,
+    struct err *e);
 enum code __wrap_foresight_make(struct foresight *out, struct session *s,
-    const struct ca_admin *commands, size_t n, struct err *e)
+    const struct ca_admin *commands, size_t n, struct span decided_on,
+    struct err *e)
 {
 	enum code rc;
 
-	(void)commands, (void)n;
+	(void)commands, (void)n, (void)decided_on;
 	*out = (struct foresight){0};
 	rc = __wrap_session_trust(s, &out->was, e);
 	out->is = out->was;

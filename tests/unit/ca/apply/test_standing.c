@@ -3,6 +3,7 @@
  * switches do not compile once a command or a standing lacks its case. */
 #include "../scene.h"
 #include "ca/apply/custody.h"
+#include "ca/apply/shared.h"
 #include "ca/model/standing.h"
 
 #pragma GCC diagnostic error "-Wswitch"
@@ -320,6 +321,29 @@ TEST(a_suspended_node_is_not_who_is_left)
 	COMMAND(cmd_suspend(), c.u.suspend.nodes[0] = 2, CA_OK, "");
 	COMMAND(cmd_remove_node(1), 0, CA_CONFLICT, "only suspended voters");
 	COMMAND(cmd_retire(&w, 1), 0, CA_CONFLICT, "only suspended issuers");
+}
+
+TEST(administrators_do_not_adopt_the_keys_that_a_suspended_node_chose)
+{
+	start(CA_LEVEL_1_4);
+	add_node(NODE);
+	EXPECT(report_keys(), CA_OK, "");
+	ORDER(cmd_suspend());
+	COMMAND(cmd_own_keys(), 0, CA_CONFLICT, "signing keys confirmed");
+	COMMAND(cmd_own_keys(), c.u.set_cluster.keys[0].spki = S("another"),
+	    CA_OK, "");
+}
+
+TEST(a_suspension_does_not_stop_the_shared_issuer)
+{
+	start(CA_LEVEL_1_4);
+	for (uint64_t id = 3; id <= 4; id++) {
+		add_witness(id);
+		add_voter(id);
+	}
+	assert_int_equal(ca_shared_holders(view(), issuer(SHARED)).needed, 2);
+	COMMAND(cmd_suspend(), c.u.suspend.nodes[0] = 2, CA_OK, "");
+	assert_int_equal(ca_shared_holders(view(), issuer(SHARED)).needed, 1);
 }
 
 /* ---- A witness node ---- */
