@@ -216,6 +216,8 @@ enum code against_file_judge(struct domain_file *f, const struct request *r,
 	struct differences d = {0};
 	enum code rc = check_keys_known(f, e);
 
+	if (rc == E_OK)
+		rc = domain_check_belongs(f, r->v, s->args, e);
 	if (rc == E_OK && (rc = domain_read_backup_key(f, e)) == E_OK &&
 	    (rc = against_file_compare(&d, f, r, s, WANTED_ADDED, e)) == E_OK &&
 	    (rc = check_differences(f, r, s, &d, e)) == E_OK &&

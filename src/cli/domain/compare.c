@@ -40,23 +40,6 @@ void differences_free(struct differences *d)
 
 /* ---- The root ---- */
 
-enum code domain_check_is(
-    const struct domain_file *f, const struct ca_view *v, struct err *e)
-{
-	if (!span_eq_str(v->trust_domain, f->trust_domain))
-		return err_set(e, E_CONFLICT,
-		    "%s describes %s, but the operator directory belongs to "
-		    "%.*s; choose another with --identity",
-		    f->path, f->trust_domain, SPAN_ARG(v->trust_domain));
-	if (f->root.pinned && !ca_view_had_root(v, f->root.sha256))
-		return err_set(e, E_CONFLICT,
-		    "%s pins a root that this operator directory's %s never "
-		    "had, so they are two trust domains of one name; check "
-		    "root.sha256 and --identity",
-		    f->path, f->trust_domain);
-	return E_OK;
-}
-
 static void compare_anchor(struct comparing *c)
 {
 	const struct ca_upstream *u = &c->v->upstream;
@@ -178,18 +161,6 @@ static void compare_operators(struct comparing *c)
 }
 
 /* ---- Nodes ---- */
-
-const struct ca_node *domain_member(const struct ca_view *v, const char *name)
-{
-	const struct ca_node *found = NULL;
-
-	for (const struct ca_node *n = v->nodes; n < v->nodes + v->nodes_n; n++)
-		if (span_eq_str(n->cluster, name) &&
-		    (found == NULL || (found->removed && !n->removed) ||
-			(found->removed == n->removed && n->id > found->id)))
-			found = n;
-	return found;
-}
 
 static void compare_node(struct comparing *c, const struct domain_node *n)
 {

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CLI_DOMAIN_COMPARE_H
 #define QUORATE_CLI_DOMAIN_COMPARE_H
 
+#include "cli/domain/belongs.h"
 #include "cli/domain/wanted.h"
 
 /* Lists of sentences without their periods.  Starts as {0}. */
@@ -19,12 +20,5 @@ enum code differences_find(struct differences *d, const struct domain_file *f,
     struct ca_replay *trust, enum wanted_reading reading,
     struct err *e) MUST_CHECK;
 void differences_free(struct differences *d);
-
-/* E_CONFLICT unless v is the trust domain that the file names and pins. */
-enum code domain_check_is(const struct domain_file *f, const struct ca_view *v,
-    struct err *e) MUST_CHECK;
-/* The newest node of that cluster that is not removed, or else the newest that
- * is; NULL: the cluster never had one. */
-const struct ca_node *domain_member(const struct ca_view *v, const char *name);
 
 #endif

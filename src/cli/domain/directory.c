@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/values.h"
+#include "cli/domain/belongs.h"
 #include "cli/keys/key_uri.h"
 #include "cli/kube/kube_node.h"
 #include "cli/session/view.h"
@@ -363,17 +364,6 @@ static enum code take_key(const struct domain_file *f, const struct cli_args *a,
 	return rc;
 }
 
-/* The directory's first command may come in an outage of the one node that gave
- * it the root, so it learns the others now.  That takes a registered key. */
-static enum code learn_nodes(struct cli_args *a, struct err *e)
-{
-	const struct ca_view *v;
-	struct session *s;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
-
-	return rc == E_OK ? session_trust(s, &v, e) : rc;
-}
-
 /* No node has answered with the log: the key is not registered yet, or there is
  * no quorum. */
 static bool is_too_early(const struct session *s, enum code rc)
@@ -382,16 +372,33 @@ static bool is_too_early(const struct session *s, enum code rc)
 	       (rc == E_DENIED || rc == E_UNAVAILABLE || rc == E_TIMEOUT);
 }
 
+/* The directory's first command may come in an outage of the one node that gave
+ * it the root, so it learns the others now.  That takes a registered key.
+ * *early gets the reason if it is too early for that. */
+static enum code learn_nodes(const struct domain_file *f, struct cli_args *a,
+    struct err *early, struct err *e)
+{
+	const struct ca_view *v;
+	struct session *s;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc == E_OK && (rc = session_trust(s, &v, e)) == E_OK)
+		return domain_check_belongs(f, v, a, e);
+	if (!is_too_early(a->session, rc))
+		return rc;
+	if (!f->root.pinned)
+		return domain_refuse_unread(f, e);
+	*early = *e;
+	return E_OK;
+}
+
 static enum code tell(struct cli_args *a, const struct domain_file *f,
     const struct domain_operator *me, const char *dir, const char *path,
-    struct err *e)
+    const struct err *early, struct err *e)
 {
 	bool whole = directory_is_whole(dir);
-	enum code rc = whole ? learn_nodes(a, e) : E_OK;
-	bool complete = whole && rc == E_OK;
+	bool complete = whole && early->code == E_OK;
 
-	if (rc != E_OK && !is_too_early(a->session, rc))
-		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:s, s:s, s:b}", "operator",
 		    me->name, "dir", dir, "key", path, "complete", complete);
@@ -408,7 +415,7 @@ static enum code tell(struct cli_args *a, const struct domain_file *f,
 		    "Run this command again once the administrators have added "
 		    "you, and %s has a quorum.\nThe reason was: ",
 		    dir, f->trust_domain);
-		output_text(a->out, e->text);
+		output_text(a->out, early->text);
 		(void)fputc('\n', a->out);
 	} else if (me->spki.len > 0)
 		(void)fprintf(a->out,
@@ -428,6 +435,8 @@ enum code directory_setup_run(struct cli_args *a, struct err *e)
 	char path[PATH_MAX];
 	struct domain_file *f = NULL;
 	const struct domain_operator *me = NULL;
+	struct err early = {0};
+	bool whole = false;
 	enum code rc = cli_form(a, false, e);
 
 	if (rc == E_OK && (rc = domain_file_read(&f, a, e)) == E_OK &&
@@ -438,16 +447,21 @@ enum code directory_setup_run(struct cli_args *a, struct err *e)
 	}
 	if (rc == E_OK && (rc = domain_read_keys(f, a, e)) == E_OK &&
 	    (rc = directory_find(f, a, dir, e)) == E_OK &&
-	    (rc = domain_key_path(f, me, path, e)) == E_OK)
+	    (whole = directory_is_whole(dir)))
+		rc = learn_nodes(f, a, &early, e);
+	if (rc == E_OK && (rc = domain_key_path(f, me, path, e)) == E_OK)
 		rc = take_key(f, a, me, dir, path, e);
-	if (rc == E_OK && f->root.pinned &&
-	    (rc = directory_complete(f, a, dir, e)) != E_OK)
-		(void)err_wrap(e, rc,
-		    "your public key is in %s, but your directory does not "
-		    "know the trust domain yet",
-		    path);
+	if (rc == E_OK && f->root.pinned && !whole) {
+		if ((rc = directory_complete(f, a, dir, e)) == E_OK)
+			rc = learn_nodes(f, a, &early, e);
+		else
+			(void)err_wrap(e, rc,
+			    "your public key is in %s, but your directory "
+			    "does not know the trust domain yet",
+			    path);
+	}
 	if (rc == E_OK)
-		rc = tell(a, f, me, dir, path, e);
+		rc = tell(a, f, me, dir, path, &early, e);
 	domain_file_free(f);
 	return rc;
 }

@@ -37,6 +37,17 @@ enum code install_connect(struct install *in, struct err *e)
 	return rc == E_OK ? domain_check_is(in->f, v, e) : rc;
 }
 
+enum code install_connect_unpinned(struct install *in, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = open_session(in, e);
+
+	if (rc != E_OK)
+		return domain_refuse_unread(in->f, e);
+	rc = session_seen(in->s, &v, e);
+	return rc == E_OK ? domain_check_belongs(in->f, v, in->a, e) : rc;
+}
+
 /* ---- root.sha256 ---- */
 
 /* Appends the file with the hash in place of "", if that stands on the line of

@@ -28,14 +28,12 @@ static void halt(struct install *in)
 
 /* ---- Has it been founded elsewhere? ---- */
 
-/* A node writes its EndpointSlices only once it has an identity, and they
- * outlast its volume and its release. */
 static enum code has_run(
     struct install *in, struct site *s, bool *has, struct err *e)
 {
 	struct join_token t = {0};
-	enum code rc = site_has(&s->kubectl, "endpointslice",
-	    DOMAIN_RELEASE "-others-ipv4", has, e);
+	enum code rc =
+	    site_has(&s->kubectl, "endpointslice", DOMAIN_SLICE, has, e);
 
 	if (rc != E_OK || *has || (rc = site_open(in, s, e)) != E_OK ||
 	    !s->has_chart || (rc = kube_node_ready(&s->node, has, e)) != E_OK ||
@@ -326,6 +324,8 @@ static enum code check_half_done(struct install *in, struct err *e)
 	    memcmp(ours.root, in->f->root.sha256, sizeof(ours.root)) != 0;
 
 	join_token_free(&ours);
+	if (rc == E_OK && !in->f->root.pinned)
+		return domain_check_founds(in->f, in->dir, in->a, e);
 	if (rc != E_OK || !overtaken)
 		return rc;
 	if (install_do(in,
@@ -349,10 +349,13 @@ enum code step_root(struct install *in, struct err *e)
 	if (!directory_is_whole(in->dir) && !in->f->root.pinned)
 		return begin_founding(in, e);
 	in->founded = true;
+	if (!in->f->root.pinned &&
+	    (rc = install_connect_unpinned(in, e)) != E_OK)
+		return rc;
 	ask_for_keys(in);
 	if (!in->halted && !directory_has_key(in->dir))
 		ask_for_own_key(in);
-	return in->halted ? E_OK : install_connect(in, e);
+	return in->halted || in->s != NULL ? E_OK : install_connect(in, e);
 }
 
 /* ---- The founding entry ---- */

@@ -106,6 +106,9 @@ install_step step_standby; /* standby.c */
 
 /* connect.c: sets in->s, or in->unreached. */
 enum code install_connect(struct install *in, struct err *e) MUST_CHECK;
+/* connect.c: sets in->s for a file without a pin, or refuses that file. */
+enum code install_connect_unpinned(
+    struct install *in, struct err *e) MUST_CHECK;
 /* connect.c: writes the root's hash into the file, or asks for that. */
 enum code install_pin(struct install *in, struct err *e) MUST_CHECK;
 /* founding.c: gives the session the root key, if this run has opened it. */
