@@ -292,6 +292,10 @@ static enum code read_mesh(
 	    {"strict-mtls", .flag = &r->f->mesh.strict_mtls},
 	    {"connection-limit", .flag = &r->f->mesh.connection_limit}, {0}};
 
+	r->f->mesh_stated.deny_rules = line_of(v, "deny-rules") != 0;
+	r->f->mesh_stated.strict_mtls = line_of(v, "strict-mtls") != 0;
+	r->f->mesh_stated.connection_limit =
+	    line_of(v, "connection-limit") != 0;
 	return fields_take(v, fields, &r->line, e);
 }
 

@@ -33,6 +33,7 @@ struct domain_node {
 	bool witness;
 	bool in_chart; /* false: it runs on a machine, and is only compared */
 	const struct yaml_value *values; /* of the chart; may be NULL */
+	bool keeps_deny_rules; /* apply: the file omits them, and they are on */
 };
 
 struct domain_operator {
@@ -69,7 +70,7 @@ struct domain_file {
 	} install;
 	struct {
 		bool deny_rules, strict_mtls, connection_limit;
-	} mesh;
+	} mesh, mesh_stated; /* the latter: the file has that key */
 	struct {
 		const char *node, *claim, *size;
 		struct domain_operator op; /* its key is in the cluster */

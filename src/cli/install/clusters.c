@@ -254,13 +254,12 @@ static enum code await_sync(
 
 /* ---- The step ---- */
 
-static enum code prepare(struct install *in, struct site *s, struct err *e)
+static enum code give_chart(struct install *in, struct site *s, struct err *e)
 {
 	json_t *values = objects_node_values(in->f, s->n);
-	bool gitops = in->f->install.gitops, was_halted = in->halted;
-	enum code rc = values != NULL ? site_open(in, s, e) : err_nomem(e);
+	bool gitops = in->f->install.gitops;
+	enum code rc = values != NULL ? E_OK : err_nomem(e);
 
-	in->halted = false;
 	if (rc == E_OK)
 		rc = gitops ? await_sync(in, s, values, e)
 			    : create_base(in, s, e);
@@ -268,8 +267,23 @@ static enum code prepare(struct install *in, struct site *s, struct err *e)
 		rc = give_seal_key(in, s, values, e);
 	if (rc == E_OK && !in->halted && !gitops)
 		rc = install_chart(in, s, values, e);
-	in->halted |= was_halted;
 	json_decref(values);
+	return rc;
+}
+
+static enum code prepare(struct install *in, struct site *s, struct err *e)
+{
+	bool was_halted = in->halted;
+	enum code rc = site_open(in, s, e);
+
+	if (rc != E_OK)
+		return rc;
+	/* The step files may not have reached the cluster. */
+	omitted_keep_deny_rules(in, s, NULL);
+	in->halted = s->held && (!s->has_chart || !in->founded);
+	if (!s->held)
+		rc = give_chart(in, s, e);
+	in->halted |= was_halted;
 	return rc;
 }
 

@@ -215,19 +215,6 @@ static bool announce(
 	    s->n->name, SPAN_ARG(dropped));
 }
 
-/* The file may be an old copy, and the value a newer seal key or address. */
-static void ask_to_drop(
-    struct install *in, const struct site *s, struct span dropped)
-{
-	install_say(in, STEP_ASK,
-	    "the chart in %s has values that the file no longer states: %.*s. "
-	    "If your copy of the file is old, update it and run apply again. "
-	    "Only if you have deleted them on purpose, run",
-	    s->n->name, SPAN_ARG(dropped));
-	install_next(
-	    in, "quorate apply -f %s --drop-values", SHELL_WORD(in->f->path));
-}
-
 static enum code upgrade(struct install *in, struct site *s, json_t *values,
     struct span dropped, struct err *e)
 {
@@ -291,22 +278,6 @@ static enum code has_objects(
 	return rc;
 }
 
-static const char *seal_secret_of(const json_t *values)
-{
-	return output_string(json_object_get(values, "sealKey"), "secretName");
-}
-
-/* The default Secret would replace one that was named with Helm. */
-static bool loses_seal_key(
-    const json_t *release, const json_t *values, const json_t *given)
-{
-	const char *had = seal_secret_of(json_object_get(release, "config"));
-
-	return had[0] != '\0' && seal_secret_of(given)[0] == '\0' &&
-	       strcmp(seal_secret_of(values), OBJECTS_SEAL_SECRET) == 0 &&
-	       strcmp(had, OBJECTS_SEAL_SECRET) != 0;
-}
-
 enum code install_next_values(struct install *in, struct site *s,
     json_t *values, json_t **next, struct err *e)
 {
@@ -337,11 +308,6 @@ enum code install_chart(
 	json_t *next = stated_values_next(
 	    json_object_get(release, "config"), values, given, &dropped);
 
-	if (loses_seal_key(release, values, given) &&
-	    (dropped.len == 0 || memmem(dropped.p, dropped.len, "sealKey",
-				     strlen("sealKey")) == NULL))
-		buf_printf(&dropped, "%ssealKey.secretName",
-		    dropped.len > 0 ? ", " : "");
 	if (rc == E_OK && (next == NULL || dropped.failed))
 		rc = err_nomem(e);
 	if (rc == E_OK && deployed)
@@ -366,7 +332,7 @@ enum code install_chart(
 		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
 	} else if (dropped.len > 0 && in->founded &&
 		   !cli_flag(in->a, "--drop-values")) {
-		ask_to_drop(in, s, buf_span(&dropped));
+		omitted_ask_to_drop(in, s, buf_span(&dropped));
 	} else {
 		rc = upgrade(in, s, next, buf_span(&dropped), e);
 	}

@@ -26,6 +26,7 @@ struct site {
 	bool has_chart;
 	struct mesh mesh; /* if has_mesh */
 	bool has_mesh;
+	bool held; /* its rendered values stay, because the file lacks some */
 };
 
 struct install {
@@ -124,9 +125,22 @@ enum code install_rendered(const struct install *in, const char *directory,
 struct enforcement_file {
 	const char *name, *cost;
 	struct span text;
+	const char *key; /* of the section mesh, for the first of its files */
+	bool omitted;    /* the file lacks the key that asks for it */
 };
 bool install_enforces(
     const struct domain_file *f, size_t i, struct enforcement_file *out);
+/* omitted.c.  rendered: the node's values as rendered/ has them, or NULL.
+ * The first sets the node's keeps_deny_rules, and the second s->held; it also
+ * alters `rendered`. */
+void omitted_keep_deny_rules(
+    struct install *in, struct site *s, const json_t *rendered);
+void omitted_keep_values(struct install *in, struct site *s, json_t *rendered);
+/* omitted.c: must rendered/NODE/NAME, which the file does not ask for, stay? */
+bool omitted_keeps_file(struct install *in, const struct domain_node *n,
+    const struct enforcement_file *file, const char *name);
+void omitted_ask_to_drop(
+    struct install *in, const struct site *s, struct span dropped);
 /* helm.c: brings the release to those values of the file. */
 enum code install_chart(struct install *in, struct site *s, json_t *values,
     struct err *e) MUST_CHECK;

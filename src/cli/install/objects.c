@@ -57,7 +57,7 @@ static json_t *stated_values(
 	json_t *values = json_pack("{s:s, s:s, s:b, s:b, s:{s:b}}",
 	    "trustDomain", f->trust_domain, "cluster", n->name, "witness",
 	    n->witness, "istiod", here, "denyRules", "enabled",
-	    here && f->mesh.deny_rules);
+	    here && (f->mesh.deny_rules || n->keeps_deny_rules));
 	const json_t *seal;
 
 	if (f->monitoring)

@@ -42,27 +42,41 @@ struct span install_deployed(const char *directory, const char *name)
 	return SPAN_EMPTY;
 }
 
+/* The i-th file that enforce/ can have.  False past the last. */
+static bool enforcement_at(const struct domain_file *f, size_t i,
+    struct enforcement_file *out, bool *wanted)
+{
+	const struct {
+		bool wanted, stated;
+		const char *key, *name, *cost;
+	} rows[] = {{true, true, NULL, "gateway-api.yaml", NULL},
+	    {f->mesh.strict_mtls, f->mesh_stated.strict_mtls, "strict-mtls",
+		"strict-mtls.yaml",
+		"strict mTLS cuts off every client that has no proxy"},
+	    {f->mesh.connection_limit, f->mesh_stated.connection_limit,
+		"connection-limit", "client-limit.yaml",
+		"the connection limit cuts TCP streams, such as a database's, "
+		"after 60 seconds"},
+	    {f->mesh.connection_limit, f->mesh_stated.connection_limit, NULL,
+		"connection-limit.yaml", NULL}};
+
+	if (i >= sizeof(rows) / sizeof(*rows))
+		return false;
+	*wanted = rows[i].wanted;
+	*out = (struct enforcement_file){rows[i].name, rows[i].cost,
+	    install_deployed("istio/", rows[i].name), rows[i].key,
+	    !rows[i].stated};
+	return true;
+}
+
 bool install_enforces(
     const struct domain_file *f, size_t i, struct enforcement_file *out)
 {
-	const struct {
-		bool wanted;
-		const char *name, *cost;
-	} rows[] = {{true, "gateway-api.yaml", NULL},
-	    {f->mesh.strict_mtls, "strict-mtls.yaml",
-		"strict mTLS cuts off every client that has no proxy"},
-	    {f->mesh.connection_limit, "client-limit.yaml",
-		"the connection limit cuts TCP streams, such as a database's, "
-		"after 60 seconds"},
-	    {f->mesh.connection_limit, "connection-limit.yaml", NULL}};
+	bool wanted;
 
-	for (size_t k = 0; k < sizeof(rows) / sizeof(*rows); k++)
-		if (rows[k].wanted && i-- == 0) {
-			*out = (struct enforcement_file){rows[k].name,
-			    rows[k].cost,
-			    install_deployed("istio/", rows[k].name)};
+	for (size_t k = 0; enforcement_at(f, k, out, &wanted); k++)
+		if (wanted && i-- == 0)
 			return true;
-		}
 	return false;
 }
 
@@ -159,20 +173,16 @@ static void put_chart(struct rendering *r)
 
 static void put_enforcement(struct rendering *r, const struct domain_node *n)
 {
-	static const struct domain_file all = {.mesh = {true, true, true}};
-	struct enforcement_file known, wanted;
+	struct enforcement_file one;
 	char name[64];
+	bool wanted;
 
-	for (size_t i = 0; install_enforces(&all, i, &known); i++) {
-		struct span text = SPAN_EMPTY;
-
-		for (size_t k = 0; n->istiod == ISTIOD_HERE &&
-				   install_enforces(r->in->f, k, &wanted);
-		     k++)
-			if (strcmp(wanted.name, known.name) == 0)
-				text = wanted.text;
-		(void)snprintf(name, sizeof(name), "enforce/%s", known.name);
-		put(r, n->name, name, text);
+	for (size_t i = 0; enforcement_at(r->in->f, i, &one, &wanted); i++) {
+		(void)snprintf(name, sizeof(name), "enforce/%s", one.name);
+		if (wanted && n->istiod == ISTIOD_HERE)
+			put(r, n->name, name, one.text);
+		else if (!omitted_keeps_file(r->in, n, &one, name))
+			put(r, n->name, name, SPAN_EMPTY);
 	}
 }
 
@@ -212,17 +222,47 @@ static void put_standby(struct rendering *r, const struct domain_node *n)
 	buf_free(&script);
 }
 
-static void put_cluster(struct rendering *r, const struct domain_node *n)
+/* The node's values before this run.  NULL: there are none. */
+static json_t *read_values(const struct install *in, const char *node)
+{
+	char path[PATH_MAX];
+	struct buf text = {0};
+	json_t *values = NULL;
+
+	if (install_rendered(in, node, "values/quorate.yaml", path, NULL) ==
+		E_OK &&
+	    fs_read(path, SESSION_FILE_MAX, &text, NULL) == E_OK)
+		values = yaml_json(buf_span(&text));
+	buf_free(&text);
+	return values;
+}
+
+static void put_values(struct rendering *r, struct site *s)
 {
 	const struct domain_file *f = r->in->f;
+	const struct domain_node *n = s->n;
+	json_t *had = read_values(r->in, n->name);
 
+	omitted_keep_deny_rules(r->in, s, had);
+	omitted_keep_values(r->in, s, had);
+	json_decref(had);
+	if (s->held)
+		return;
 	put_yaml(r, n, "values/quorate.yaml", objects_node_values(f, n));
-	put_yaml(r, n, "base/base.yaml", objects_base(f, n));
 	if (f->install.flux_path != NULL)
 		put_yaml(
 		    r, n, "base/helmrelease.yaml", objects_helm_release(f, n));
 	else
 		put(r, n->name, "base/helmrelease.yaml", SPAN_EMPTY);
+}
+
+static void put_cluster(struct rendering *r, struct site *s)
+{
+	const struct domain_file *f = r->in->f;
+	const struct domain_node *n = s->n;
+
+	put_values(r, s);
+	put_yaml(r, n, "base/base.yaml", objects_base(f, n));
 	if (n->witness)
 		return;
 	put_yaml(r, n, "values/istiod.yaml", objects_istiod_values(f, n));
@@ -235,17 +275,11 @@ static void put_cluster(struct rendering *r, const struct domain_node *n)
 /* A controller would give a mistyped name to the nodes and to Istio. */
 static enum code check_same_name(const struct install *in, struct err *e)
 {
-	char path[PATH_MAX];
-	struct buf text = {0};
-	json_t *values = NULL;
-	const char *had;
-	enum code rc = install_rendered(
-	    in, in->f->nodes[0].name, "values/quorate.yaml", path, e);
+	json_t *values =
+	    in->f->root.pinned ? read_values(in, in->f->nodes[0].name) : NULL;
+	const char *had = output_string(values, "trustDomain");
+	enum code rc = E_OK;
 
-	if (rc == E_OK && in->f->root.pinned &&
-	    fs_read(path, SESSION_FILE_MAX, &text, NULL) == E_OK)
-		values = yaml_json(buf_span(&text));
-	had = output_string(values, "trustDomain");
 	if (had[0] != '\0' && strcmp(had, in->f->trust_domain) != 0)
 		rc = err_set(e, E_CONFLICT,
 		    "%s names the trust domain %s, but rendered/ is for "
@@ -253,7 +287,6 @@ static enum code check_same_name(const struct install *in, struct err *e)
 		    "file",
 		    in->f->path, in->f->trust_domain, had);
 	json_decref(values);
-	buf_free(&text);
 	return rc;
 }
 
@@ -267,7 +300,8 @@ enum code step_files(struct install *in, struct err *e)
 	/* Git must not give the script or the chart other line ends. */
 	put(&r, ".", ".gitattributes", span_str("* -text\n"));
 	INSTALL_EACH_SITE(in, s)
-		put_cluster(&r, s->n);
+		if (r.rc == E_OK)
+			put_cluster(&r, s);
 	in->rendered = r.stale == 0;
 	if (r.rc == E_OK && r.stale > 0)
 		(void)install_do(in, "write %zu file%s below rendered/",

@@ -2,8 +2,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cli/install/objects.h"
+#include "cli/term/output.h"
 
 #define RECORD "quorateStated"
 
@@ -41,6 +43,40 @@ static bool forget(json_t *values, json_t *before, const json_t *now,
 	return any;
 }
 
+static const char *seal_secret_of(const json_t *values)
+{
+	return output_string(json_object_get(values, "sealKey"), "secretName");
+}
+
+/* The default Secret would replace one of another name. */
+static void name_seal_secret(const json_t *had, const json_t *stated,
+    const json_t *given, struct buf *names)
+{
+	const char *was = seal_secret_of(had);
+
+	if (was[0] != '\0' && seal_secret_of(given)[0] == '\0' &&
+	    strcmp(seal_secret_of(stated), OBJECTS_SEAL_SECRET) == 0 &&
+	    strcmp(was, OBJECTS_SEAL_SECRET) != 0 &&
+	    (names->len == 0 || memmem(names->p, names->len, "sealKey",
+				    strlen("sealKey")) == NULL))
+		buf_printf(
+		    names, "%ssealKey.secretName", names->len > 0 ? ", " : "");
+}
+
+void stated_values_lost(
+    json_t *had, const json_t *stated, const json_t *given, struct buf *names)
+{
+	json_t *copy = json_deep_copy(had);
+
+	names->failed |= had != NULL && copy == NULL;
+	if (strcmp(seal_secret_of(had), OBJECTS_SEAL_SECRET) == 0)
+		(void)json_object_del(
+		    json_object_get(copy, "sealKey"), "secretName");
+	(void)forget(copy, had, stated, "", names);
+	name_seal_secret(had, stated, given, names);
+	json_decref(copy);
+}
+
 json_t *stated_values_next(
     const json_t *had, json_t *stated, const json_t *given, struct buf *dropped)
 {
@@ -54,6 +90,7 @@ json_t *stated_values_next(
 	json_t *record = json_pack("{s:{s:s}}", "global", RECORD, now);
 
 	(void)forget(next, before, given, "", dropped);
+	name_seal_secret(had, stated, given, dropped);
 	if (dropped->failed || json_object_update_recursive(next, copy) != 0 ||
 	    json_object_update_recursive(next, record) != 0) {
 		json_decref(next);

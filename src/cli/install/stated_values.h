@@ -17,5 +17,8 @@
  */
 json_t *stated_values_next(const json_t *had, json_t *stated,
     const json_t *given, struct buf *dropped);
+/* Appends the names of those that go if `stated` replaces all of `had`. */
+void stated_values_lost(
+    json_t *had, const json_t *stated, const json_t *given, struct buf *names);
 
 #endif

@@ -147,3 +147,107 @@ TEST(apply_and_operator_setup_refuse_another_trust_domains_directory)
 	desk_expect(
 	    "apply -f @/q.yaml", EXIT_FAILED, "none of its nodes is a member");
 }
+
+/* ---- What the file omits ---- */
+
+#define GITOPS "install: {by: gitops}\n"
+#define VALUES "rendered/east/values/quorate.yaml"
+#define DENY_ON "denyRules:\n  enabled: true"
+#define POLICIES "deny_policies: [east/istio-system/quorate-deny]"
+
+/* The run ends after the step files, because bob has no key. */
+static void renders(const char *more, const char *options)
+{
+	char text[600], line[100];
+
+	snprintf(text, sizeof(text),
+	    HEAD EAST "root: {sha256: \"" KEY32 "\"}\n"
+		      "operators: {bob: {role: admin}}\n%s",
+	    more);
+	put("q.yaml", text);
+	snprintf(line, sizeof(line), "apply -f @/q.yaml %s", options);
+	assert_int_equal(desk_run(line).exit, EXIT_WAITING);
+}
+
+static bool said(const char *text)
+{
+	return strstr(desk_last().out, text) != NULL;
+}
+
+static bool file_has(const char *name, const char *text)
+{
+	FREED struct buf all = {0};
+
+	MUST(fs_read(path_of(name), SESSION_FILE_MAX, &all, &err));
+	return memmem(all.p, all.len, text, strlen(text)) != NULL;
+}
+
+TEST(deny_rules_that_a_node_writes_go_off_only_with_no)
+{
+	east_has_chart(ADDRESS, POLICIES);
+	renders("", "--drop-values");
+	assert_true(file_has(VALUES, DENY_ON));
+	assert_true(said("omits mesh.deny-rules, which is on for east"));
+	renders("mesh: {deny-rules: no}", "");
+	assert_false(file_has(VALUES, DENY_ON) || said("omits"));
+}
+
+TEST(rendered_deny_rules_stay_unless_helms_cluster_shows_them_off)
+{
+	renders("mesh: {deny-rules: yes}", "");
+	put("east-down", "connection refused");
+	renders("", "");
+	assert_true(file_has(VALUES, DENY_ON));
+	assert_int_equal(unlink(path_of("east-down")), 0);
+	east_has_chart(ADDRESS, "");
+	renders(GITOPS, "");
+	assert_true(file_has(VALUES, DENY_ON));
+	renders("", "");
+	assert_false(file_has(VALUES, DENY_ON) || said("omits"));
+}
+
+TEST(the_files_of_enforce_are_deleted_only_with_no)
+{
+	static const char *const rows[][2] = {
+	    {"strict-mtls", "rendered/east/enforce/strict-mtls.yaml"},
+	    {"connection-limit", "rendered/east/enforce/client-limit.yaml"},
+	    {"connection-limit",
+		"rendered/east/enforce/connection-limit.yaml"}};
+	char text[60];
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		snprintf(text, sizeof(text), "mesh: {%s: yes}", rows[i][0]);
+		renders(text, "");
+		renders("", "");
+		assert_false(fs_is_absent(path_of(rows[i][1])));
+		snprintf(text, sizeof(text), "omits mesh.%s,", rows[i][0]);
+		assert_true(said(text));
+		snprintf(text, sizeof(text), "mesh: {%s: no}", rows[i][0]);
+		renders(text, "");
+		assert_true(fs_is_absent(path_of(rows[i][1])));
+	}
+}
+
+TEST(under_gitops_a_lost_value_goes_only_with_drop_values)
+{
+	/* The newer file, the older one, what is named, what is rendered. */
+	static const char *const rows[][4] = {
+	    {GITOPS "backup: {node: east, size: 1Gi}", GITOPS,
+		"states: backup.", "backup:"},
+	    {GITOPS "monitoring: {}", GITOPS, "prometheusRule", "dashboard:"},
+	    {"install: {by: gitops, values: {tokenReview: true}}", GITOPS,
+		"states: tokenReview.", "tokenReview"},
+	    {"install: {by: gitops, values: {tokenReview: true}}", "",
+		"states: tokenReview.", "tokenReview"},
+	    {"install: {by: gitops, values: {sealKey: {secretName: own}}}",
+		GITOPS, "states: sealKey.secretName.", "\"own\""}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		renders(rows[i][0], "");
+		assert_false(said("no longer states"));
+		renders(rows[i][1], "");
+		assert_true(said(rows[i][2]) && file_has(VALUES, rows[i][3]));
+		renders(rows[i][1], "--drop-values");
+		assert_false(file_has(VALUES, rows[i][3]));
+	}
+}

@@ -1,0 +1,122 @@
+/* omitted.c -- An old copy of the file looks like one from which a setting was
+ * deleted.  So what the file omits stays as it is, and is reported. */
+#include <string.h>
+
+#include "base/fs.h"
+#include "cli/install/install.h"
+#include "cli/install/objects.h"
+#include "cli/install/stated_values.h"
+#include "cli/term/shell_word.h"
+#include "json/deny_policy.h"
+
+/* ---- The section mesh ---- */
+
+static void tell_omitted(
+    struct install *in, const struct domain_node *n, const char *key)
+{
+	install_say(in, STEP_ASK,
+	    "the file omits mesh.%s, which is on for %s and stays on. If your "
+	    "copy of the file is old, update it. Otherwise, write %s: yes, or "
+	    "%s: no to turn it off",
+	    key, n->name, key, key);
+}
+
+/* Policies that the file's own values list need no mesh.deny-rules. */
+static bool writes_deny_rules(const struct install *in, const struct site *s)
+{
+	const struct config_list *rows =
+	    &s->node.config.kubernetes_deny_policies;
+	json_t *given = objects_given_values(in->f, s->n), *own;
+	bool listed = json_unpack(given, "{s:{s:{s:o}}}", "config",
+			  "kubernetes", "deny_policies", &own) == 0;
+
+	json_decref(given);
+	for (size_t i = 0; !listed && i < rows->n; i++) {
+		struct deny_place at;
+
+		deny_place_read(&at, rows->v[i]);
+		if (strcmp(at.cluster, s->n->name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* With Helm, the cluster shows what is in effect.  Under GitOps, what was
+ * rendered may also be on its way. */
+void omitted_keep_deny_rules(
+    struct install *in, struct site *s, const json_t *rendered)
+{
+	struct domain_node *n = &in->f->nodes[s->n - in->f->nodes];
+	bool known, was = json_is_true(json_object_get(
+			json_object_get(rendered, "denyRules"), "enabled"));
+	struct err unread = {0};
+
+	if (in->f->mesh_stated.deny_rules || n->istiod != ISTIOD_HERE ||
+	    n->keeps_deny_rules)
+		return;
+	known =
+	    s->has_chart || (site_open(in, s, &unread) == E_OK && s->has_chart);
+	n->keeps_deny_rules = (known && writes_deny_rules(in, s)) ||
+			      (was && (!known || in->f->install.gitops));
+	if (n->keeps_deny_rules)
+		tell_omitted(in, n, "deny-rules");
+}
+
+bool omitted_keeps_file(struct install *in, const struct domain_node *n,
+    const struct enforcement_file *file, const char *name)
+{
+	char path[PATH_MAX];
+
+	if (!file->omitted || n->istiod != ISTIOD_HERE ||
+	    install_rendered(in, n->name, name, path, NULL) != E_OK ||
+	    fs_is_absent(path))
+		return false;
+	if (file->key != NULL)
+		tell_omitted(in, n, file->key);
+	return true;
+}
+
+/* ---- Values of the chart ---- */
+
+void omitted_ask_to_drop(
+    struct install *in, const struct site *s, struct span dropped)
+{
+	install_say(in, STEP_ASK,
+	    "the chart in %s has values that the file no longer states: %.*s. "
+	    "If your copy of the file is old, update it and run apply again. "
+	    "Only if you have deleted them on purpose, run",
+	    s->n->name, SPAN_ARG(dropped));
+	install_next(
+	    in, "quorate apply -f %s --drop-values", SHELL_WORD(in->f->path));
+}
+
+/* A controller keeps no value that rendered/ has lost, so there the sections
+ * backup and monitoring count too.  The digest shows that one has synced the
+ * former values, also if this copy lacks `by: gitops`. */
+void omitted_keep_values(struct install *in, struct site *s, json_t *rendered)
+{
+	bool synced = json_object_del(rendered, "valuesDigest") == 0;
+	struct buf lost = {0};
+	json_t *now, *given;
+
+	if (!synced && !in->f->install.gitops)
+		return;
+	if (in->f->backup.node != NULL &&
+	    strcmp(in->f->backup.node, s->n->name) != 0)
+		(void)json_object_del(rendered, "backup");
+	now = objects_node_values(in->f, s->n);
+	given = objects_given_values(in->f, s->n);
+	stated_values_lost(rendered, now, given, &lost);
+	in->failed |= lost.failed;
+	s->held =
+	    lost.failed || (lost.len > 0 && !cli_flag(in->a, "--drop-values"));
+	if (s->held)
+		omitted_ask_to_drop(in, s, buf_span(&lost));
+	else if (lost.len > 0)
+		(void)install_do(in,
+		    "%s: render the chart's values without %.*s", s->n->name,
+		    SPAN_ARG(lost));
+	json_decref(now);
+	json_decref(given);
+	buf_free(&lost);
+}
