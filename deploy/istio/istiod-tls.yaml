@@ -1,9 +1,10 @@
 # The Secret for istiod's serving certificate, to keep in Git.  The cluster's node
-# fills it.  It declares no data, so a sync has nothing to reset; a Secret of type
-# kubernetes.io/tls would have to declare tls.crt and tls.key.
+# fills it.  It declares no data, so a sync has nothing to reset.  It declares no
+# type either: that is immutable, and cert-manager's Secret of this name has another.
 apiVersion: v1
 kind: Secret
 metadata:
   name: istiod-tls
   namespace: istio-system
-type: Opaque
+  annotations:
+    kustomize.toolkit.fluxcd.io/ssa: IfNotPresent

@@ -1,5 +1,5 @@
 /* clusters.c -- Gives each cluster its namespaces, its seal key and the chart,
- * or under GitOps waits for them. */
+ * or under GitOps waits for the chart. */
 #include <string.h>
 #include <unistd.h>
 
@@ -258,11 +258,10 @@ static enum code give_chart(struct install *in, struct site *s, struct err *e)
 {
 	json_t *values = objects_node_values(in->f, s->n);
 	bool gitops = in->f->install.gitops;
-	enum code rc = values != NULL ? E_OK : err_nomem(e);
+	enum code rc = values != NULL ? create_base(in, s, e) : err_nomem(e);
 
-	if (rc == E_OK)
-		rc = gitops ? await_sync(in, s, values, e)
-			    : create_base(in, s, e);
+	if (rc == E_OK && gitops)
+		rc = await_sync(in, s, values, e);
 	if (rc == E_OK && !in->halted)
 		rc = give_seal_key(in, s, values, e);
 	if (rc == E_OK && !in->halted && !gitops)

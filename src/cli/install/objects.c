@@ -151,11 +151,10 @@ static json_t *kept(const char *kind, const char *ns, const char *name)
 	    "Prune=false,Delete=false");
 }
 
-/* Flux would otherwise remove the labels that kubectl has put on it, such as
- * Istio's network. */
-static json_t *namespace_of(const char *name)
+/* Flux would otherwise remove the labels that kubectl has put on it. */
+json_t *objects_own_namespace(void)
 {
-	return overlay(kept("Namespace", NULL, name),
+	return overlay(kept("Namespace", NULL, DOMAIN_NAMESPACE),
 	    json_pack("{s:{s:{s:s}}}", "metadata", "annotations",
 		"kustomize.toolkit.fluxcd.io/ssa", "IfNotPresent"));
 }
@@ -169,14 +168,14 @@ static json_t *backup_claim(const struct domain_file *f)
 		f->backup.size));
 }
 
-/* The Secret declares no data, so that a sync has nothing to reset. */
 json_t *objects_base(const struct domain_file *f, const struct domain_node *n)
 {
 	json_t *all = json_array();
-	int failed = json_array_append_new(all, namespace_of(DOMAIN_NAMESPACE));
+	int failed = json_array_append_new(all, objects_own_namespace());
 
 	if (n->istiod == ISTIOD_HERE) {
-		failed |= json_array_append_new(all, namespace_of(ISTIO_NS));
+		failed |= json_array_append_new(
+		    all, kept("Namespace", NULL, ISTIO_NS));
 		failed |= json_array_append_new(
 		    all, overlay(kept("Secret", ISTIO_NS, "istiod-tls"),
 			     json_pack("{s:s}", "type", "Opaque")));

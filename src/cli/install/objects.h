@@ -19,8 +19,12 @@ json_t *objects_given_values(
 /* For Istio's chart istiod. */
 json_t *objects_istiod_values(
     const struct domain_file *f, const struct domain_node *n);
-/* A list of what the chart needs but does not create. */
+/* A list of what the chart needs but does not create.  `apply` creates those
+ * that are missing, and renders only the first, objects_own_namespace().  The
+ * others are then Istio's, the node's or a volume's, and a sync could reset or
+ * replace them. */
 json_t *objects_base(const struct domain_file *f, const struct domain_node *n);
+json_t *objects_own_namespace(void);
 /* Flux's HelmRelease for the chart. */
 json_t *objects_helm_release(
     const struct domain_file *f, const struct domain_node *n);

@@ -120,19 +120,14 @@ static void put(struct rendering *r, const char *directory, const char *name,
 		r->rc = fs_error(r->e, "cannot delete", path);
 }
 
-/* Takes a mapping, or a list of them. */
+/* Takes the mapping. */
 static void put_yaml(struct rendering *r, const struct domain_node *n,
     const char *name, json_t *value)
 {
 	struct buf text = {0};
 
 	buf_add_str(&text, WRITTEN);
-	if (!json_is_array(value))
-		objects_yaml(&text, value);
-	for (size_t i = 0; i < json_array_size(value); i++) {
-		buf_add_str(&text, i > 0 ? "---\n" : "");
-		objects_yaml(&text, json_array_get(value, i));
-	}
+	objects_yaml(&text, value);
 	if (r->rc == E_OK)
 		r->rc = buf_check(&text, r->e);
 	put(r, n->name, name, buf_span(&text));
@@ -258,14 +253,14 @@ static void put_values(struct rendering *r, struct site *s)
 
 static void put_cluster(struct rendering *r, struct site *s)
 {
-	const struct domain_file *f = r->in->f;
 	const struct domain_node *n = s->n;
 
 	put_values(r, s);
-	put_yaml(r, n, "base/base.yaml", objects_base(f, n));
+	put_yaml(r, n, "base/base.yaml", objects_own_namespace());
 	if (n->witness)
 		return;
-	put_yaml(r, n, "values/istiod.yaml", objects_istiod_values(f, n));
+	put_yaml(
+	    r, n, "values/istiod.yaml", objects_istiod_values(r->in->f, n));
 	put(r, n->name, "values/gateway.yaml",
 	    install_deployed("istio/", "gateway.yaml"));
 	put_enforcement(r, n);

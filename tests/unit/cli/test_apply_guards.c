@@ -251,3 +251,14 @@ TEST(under_gitops_a_lost_value_goes_only_with_drop_values)
 		assert_false(file_has(VALUES, rows[i][3]));
 	}
 }
+
+/* ---- What a controller syncs ---- */
+
+TEST(the_base_declares_nothing_that_others_write_to)
+{
+	static const char base[] = "rendered/east/base/base.yaml";
+
+	renders(GITOPS "backup: {node: east, size: 1Gi}", "");
+	assert_true(file_has(base, "name: \"quorate-system\""));
+	assert_false(file_has(base, "istio-system") || file_has(base, "Claim"));
+}
