@@ -73,6 +73,7 @@ check "the node refills it without waiting for its next periodic write" wait_for
 # ---- Without data, which a sync leaves alone ----
 
 manifest=$ROOT/deploy/istio/istiod-tls.yaml
+check "the manifest can be synced over a Secret of another type" kube apply --server-side --force-conflicts --dry-run=server -f "$manifest"
 must "that Secret is deleted" kube delete secret istiod-tls
 must "the manifest without data is synced" kube apply -f "$manifest"
 must "the node fills it" wait_for 10 is_filled

@@ -336,6 +336,38 @@ static enum code await_prometheus(
 	return rc;
 }
 
+/* It halts nothing, so that such a cluster can still be repaired.  A pipeline
+ * with read access may not ask, and keeps its exit status. */
+static void check_access(struct install *in, const struct site *s)
+{
+	struct err why = {0};
+
+	switch (kubectl_check_access(&s->kubectl, &why)) {
+	case ACCESS_CLOSED: break;
+	case ACCESS_OPEN:
+		install_say(in, STEP_ASK,
+		    "turn on RBAC in %s, because every pod there may read the "
+		    "Secrets in " DOMAIN_NAMESPACE ", such as the seal key. In "
+		    "MicroK8s, run microk8s enable rbac. If it is on, remove "
+		    "the binding that grants this to all service accounts. "
+		    "Then follow docs/how-to/microk8s.md#if-rbac-was-off",
+		    s->n->name);
+		break;
+	case ACCESS_UNKNOWN:
+		install_say(in, STEP_ASK,
+		    "whether %s enforces RBAC could not be checked: %s",
+		    s->n->name, why.text);
+		break;
+	case ACCESS_UNASKED:
+		(void)fprintf(in->a->err,
+		    "Warning: whether RBAC keeps the pods of %s from the seal "
+		    "key could not be checked, because you may not create "
+		    "SubjectAccessReviews there.\n",
+		    s->n->name);
+		break;
+	}
+}
+
 /* Two contexts can lead to one cluster, as when merged kubeconfig files all
  * call theirs "default". */
 static enum code check_apart(struct install *in, struct err *e)
@@ -405,6 +437,9 @@ enum code step_clusters(struct install *in, struct err *e)
 		if (rc == E_OK && (rc = site_open(in, s, e)) == E_OK &&
 		    (rc = check_is_there(in, s, e)) == E_OK)
 			rc = await_prometheus(in, s, e);
+	INSTALL_EACH_SITE(in, s)
+		if (rc == E_OK)
+			check_access(in, s);
 	if (in->halted)
 		return rc;
 	INSTALL_EACH_SITE(in, s)

@@ -138,32 +138,41 @@ enum code kubectl_drop_secret(
 
 /* ---- Writing ---- */
 
+/* Runs a verb whose second word is --filename=-, with the manifest p->input. */
+static enum code run_with_input(const struct kubectl *k, const char **verb,
+    struct kubectl_process *p, struct err *e)
+{
+	static const char beside[] = "--filename=" KUBECTL_INPUT_PATH;
+	enum code rc;
+
+	p->input_as_file = isatty(STDIN_FILENO);
+	/* A credential plugin gets the terminal only if the manifest is not on
+	 * standard input. */
+	if (p->input_as_file)
+		verb[1] = beside;
+	rc = run(k, verb, p, e);
+	/* A wrapper, such as sudo or a container, may pass on only the standard
+	 * streams. */
+	if (rc != E_OK && p->input_as_file &&
+	    (kubectl_process_said(p, "the path \"" KUBECTL_INPUT_PATH) ||
+		kubectl_process_said(p, "open " KUBECTL_INPUT_PATH))) {
+		verb[1] = "--filename=-";
+		p->input_as_file = false;
+		rc = run(k, verb, p, e);
+	}
+	return rc;
+}
+
 /* action: "create" or "replace".  --save-config would copy a private key into
  * an annotation. */
 static enum code send(const struct kubectl *k, const char *action,
     const char *dry_run, struct span manifest, struct err *e)
 {
-	static const char beside[] = "--filename=" KUBECTL_INPUT_PATH;
 	const char *verb[] = {
 	    action, "--filename=-", dry_run, "--save-config=false", NULL};
-	struct kubectl_process p = {
-	    .input = manifest, .input_as_file = isatty(STDIN_FILENO)};
-	enum code rc;
+	struct kubectl_process p = {.input = manifest};
+	enum code rc = run_with_input(k, verb, &p, e);
 
-	/* A credential plugin gets the terminal only if the manifest is not on
-	 * standard input. */
-	if (p.input_as_file)
-		verb[1] = beside;
-	rc = run(k, verb, &p, e);
-	/* A wrapper, such as sudo or a container, may pass on only the standard
-	 * streams. */
-	if (rc != E_OK && p.input_as_file &&
-	    (kubectl_process_said(&p, "the path \"" KUBECTL_INPUT_PATH) ||
-		kubectl_process_said(&p, "open " KUBECTL_INPUT_PATH))) {
-		verb[1] = "--filename=-";
-		p.input_as_file = false;
-		rc = run(k, verb, &p, e);
-	}
 	kubectl_process_free(&p);
 	return rc;
 }
@@ -223,6 +232,58 @@ enum code kubectl_patch(const struct kubectl *k, const char *kind,
 	    FOR_REAL, "--patch", patch, NULL};
 
 	return call(k, verb, NULL, e);
+}
+
+/* ---- Authorization ---- */
+
+/* No binding names this account, so it has only what every pod has. */
+static char *review_of(const char *ns)
+{
+	json_t *review = json_pack("{s:s, s:s, s:{s:s, s:[s, s], "
+				   "s:{s:s, s:s, s:s}}}",
+	    "apiVersion", "authorization.k8s.io/v1", "kind",
+	    "SubjectAccessReview", "spec", "user",
+	    "system:serviceaccount:quorate-rbac-check:any-pod", "groups",
+	    "system:serviceaccounts", "system:authenticated",
+	    "resourceAttributes", "verb", "get", "resource", "secrets",
+	    "namespace", ns);
+	char *text = json_dumps(review, JSON_COMPACT);
+
+	json_decref(review);
+	return text;
+}
+
+enum kubectl_access kubectl_check_access(
+    const struct kubectl *k, struct err *why)
+{
+	/* To validate it, kubectl would need to list the CRDs. */
+	const char *verb[] = {"create", "--filename=-", FOR_REAL,
+	    "--save-config=false", "--validate=false",
+	    "--output=jsonpath={.status.allowed}", NULL};
+	enum kubectl_access access = ACCESS_UNKNOWN;
+	char *review = review_of(k->ns);
+	struct buf said = {0};
+	struct kubectl_process p = {
+	    .input = span_str(review != NULL ? review : ""), .out = &said};
+
+	if (review == NULL)
+		(void)err_nomem(why);
+	else if (run_with_input(k, verb, &p, why) != E_OK)
+		access = kubectl_process_said(&p,
+			     "cannot create resource \"subjectaccessreviews\"")
+			     ? ACCESS_UNASKED
+			     : ACCESS_UNKNOWN;
+	else if (span_eq_str(buf_span(&said), "true"))
+		access = ACCESS_OPEN;
+	else if (span_eq_str(buf_span(&said), "false"))
+		access = ACCESS_CLOSED;
+	else
+		(void)err_set(why, E_UNAVAILABLE,
+		    "the SubjectAccessReview has no answer");
+	kubectl_process_free(&p);
+	buf_free(&said);
+	free(review);
+	return access;
 }
 
 /* ---- Programs in a pod ---- */

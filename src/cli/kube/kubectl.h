@@ -40,6 +40,17 @@ enum code kubectl_replace(
 /* patch: a JSON merge patch, which other users of this machine can see. */
 enum code kubectl_patch(const struct kubectl *k, const char *kind,
     const char *name, const char *patch, struct err *e) MUST_CHECK;
+
+/* May every pod read the Secrets of k->ns, as in a cluster without RBAC? */
+enum kubectl_access {
+	ACCESS_UNKNOWN, /* `why` has the reason */
+	ACCESS_UNASKED, /* the API server authorizes, and refused the question */
+	ACCESS_OPEN,
+	ACCESS_CLOSED
+};
+enum kubectl_access kubectl_check_access(
+    const struct kubectl *k, struct err *why);
+
 /* command: at most 6 words, then NULL.  p has its input and output. */
 struct kubectl_process;
 enum code kubectl_exec(const struct kubectl *k, const char *pod,

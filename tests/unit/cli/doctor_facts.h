@@ -132,6 +132,7 @@ void before_each(void)
 	    .now_s = DOCTOR_NOW_S,
 	    .has_chart = true,
 	    .node_ready = true,
+	    .access = ACCESS_CLOSED,
 	    .view = &view,
 	    .namespaces = json_object(),
 	    .root_maps = json_object(),

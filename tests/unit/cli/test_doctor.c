@@ -602,3 +602,12 @@ TEST(a_deny_rule_that_outlasts_its_block_is_a_note)
 	finds("deny-rule-held");
 	assert_int_equal(findings_count(&r, SEVERITY_NOTE), 1);
 }
+
+TEST(a_cluster_without_rbac_is_a_problem_and_an_unasked_one_is_named)
+{
+	f.access = ACCESS_OPEN;
+	finds("rbac");
+	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 1);
+	f.access = ACCESS_UNASKED;
+	finds("rbac-unchecked");
+}

@@ -366,3 +366,25 @@ TEST(a_node_that_cannot_be_started_again_is_reported)
 	assert_non_null(strstr(end_err.text, "stopped; run the command again"));
 	assert_string_equal(file("scaled"), "0");
 }
+
+/* ---- Authorization ---- */
+
+TEST(only_the_api_servers_no_means_that_pods_are_kept_from_the_secrets)
+{
+	static const struct {
+		const char *script;
+		enum kubectl_access is;
+	} rows[] = {{"printf false", ACCESS_CLOSED},
+	    {"printf true", ACCESS_OPEN}, {":", ACCESS_UNKNOWN},
+	    {"printf false; exit 1", ACCESS_UNKNOWN},
+	    {"echo 403 Forbidden, says a proxy >&2; exit 1", ACCESS_UNKNOWN},
+	    {"echo 'forbidden: User \"a\" cannot create resource "
+	     "\"subjectaccessreviews\"' >&2; exit 1",
+		ACCESS_UNASKED}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		kubectl_is(rows[i].script);
+		if (kubectl_check_access(&east, &err) != rows[i].is)
+			fail_msg("wrong result for: %s", rows[i].script);
+	}
+}

@@ -27,6 +27,9 @@ static void read_chart(struct facts *f, const struct cli_args *a)
 		f->node_ready = true; /* it is reported as unread instead */
 	if (rc != E_OK && rc != E_NOTFOUND)
 		mesh_unseen(&f->mesh, "quorate's chart", &e);
+	f->access = kubectl_check_access(&f->node.kubectl, &e);
+	if (f->access == ACCESS_UNKNOWN)
+		mesh_unseen(&f->mesh, "whether the cluster enforces RBAC", &e);
 }
 
 static enum code fetch(

@@ -22,6 +22,8 @@ struct facts {
 	/* quorate's chart in this cluster.  A node may also run outside. */
 	struct kube_node node;
 	bool has_chart, node_ready;
+	/* To the node's Secrets.  If it is unknown, mesh.unseen says why. */
+	enum kubectl_access access;
 
 	/* What the CA publishes.  The view is the session's.  If it is NULL,
 	 * the CA could not be read, and the other two mean nothing. */

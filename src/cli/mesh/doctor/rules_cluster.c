@@ -129,6 +129,31 @@ static void check_seal_key(struct exam *x)
 		    "volume contains the node's private keys.");
 }
 
+static void check_access(struct exam *x)
+{
+	static const struct check open = {"rbac", SEVERITY_PROBLEM, ENFORCED_NO,
+	    false,
+	    "Turn on RBAC, in MicroK8s with `microk8s enable rbac`. If it is "
+	    "on, remove the binding that grants this to all service accounts. "
+	    "Then follow docs/how-to/microk8s.md#if-rbac-was-off."};
+	static const struct check unasked = {"rbac-unchecked", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "Run this command as a user who may create SubjectAccessReviews."};
+
+	if (x->f->access == ACCESS_OPEN)
+		findings_find(x->r, NULL, &open,
+		    "Every pod may read the Secrets in %s. In a cluster "
+		    "without RBAC, it can also get any account's token and "
+		    "empty the CRLs.",
+		    x->f->node.kubectl.ns);
+	else if (x->f->access == ACCESS_UNASKED)
+		findings_find(x->r, NULL, &unasked,
+		    "The API server does not allow every request, but whether "
+		    "RBAC keeps pods from the Secrets in %s could not be "
+		    "checked.",
+		    x->f->node.kubectl.ns);
+}
+
 static void check_restorable(struct exam *x)
 {
 	static const struct check cannot = {"restore", SEVERITY_NOTE,
@@ -173,6 +198,7 @@ void cluster_check_node(struct exam *x)
 	const struct kube_node *node = &x->f->node;
 	struct buf b = {0};
 
+	check_access(x);
 	if (!x->f->has_chart) {
 		findings_find(x->r, NULL, &no_chart,
 		    "quorate's chart was not found as %s/%s, so the node's own "
