@@ -2,6 +2,7 @@
 # `quorate apply` beside what it must not harm: another trust domain of the same name, settings that
 # an old copy of the file omits, and objects that others write to.  It reports a cluster without RBAC.
 # shellcheck disable=SC2317 # functions that check and wait_for call
+# shellcheck disable=SC2016 # eval expands them
 # shellcheck disable=SC2119 # network_new and peers_need get no option
 set -u
 # shellcheck source=tests/lib.sh
