@@ -4,6 +4,8 @@
 
 # shellcheck source=tests/releases/lib.sh
 . "$ROOT/tests/releases/lib.sh"
+# shellcheck source=tests/restoring.sh
+. "$ROOT/tests/restoring.sh"
 
 FIXTURE_NODES=(east west south north)
 
@@ -157,6 +159,7 @@ serves_bundle() { # node
 origin_names() {
 	echo finalized adopted converted
 	from_level 8 echo hsm
+	from_level 9 echo renewed
 }
 
 # The command's helpers of tests/lib.sh work on that trust domain, whose node is east.
@@ -172,4 +175,42 @@ hsm_issuer_key() { # label
 
 hsm_domain_signs() { # node folder: a long-lived certificate
 	csr "$2" / DNS:a.shop.example && vault_sign "$1" "$2" "$(<"$T/secret")" sign/long
+}
+
+holds_shared_keys() { # node
+	local id
+	id=$(node_id "$1") && as_operator "$1" /v1/view |
+		holds "[.issuers[] | select(.class == \"shared\") | any(.holders[]; . == $id)] == [true, true]"
+}
+
+all_partitions_published() {
+	local crls n
+	crls=$(curl -sSf --noproxy '*' "http://${ADDR[east]}:8080/crl.pem") || return
+	for n in {0..10}; do
+		[[ $crls == *"$(<"$T/partitions/$n.crl")"* && -s $T/partitions/$n.crl ]] ||
+			{ echo "partition $n is missing" && return 1; }
+	done
+}
+
+# ---- Incidents: trust domains of several nodes, also in origins/NAME ----
+
+# shellcheck disable=SC2034 # for history_9.sh and holds_9.sh
+INCIDENTS=(stolen lost)
+
+# Runs a command's checks in that folder, and fails if one does.  It is a subshell, because
+# these helpers reuse names of the other steps.  Its nodes end with it.
+in_incident() ( # name command...
+	# shellcheck source=tests/outage.sh
+	. "$ROOT/tests/outage.sh"
+	# shellcheck source=tests/suspension.sh
+	. "$ROOT/tests/suspension.sh"
+	# shellcheck disable=SC2034 # finish reads it
+	FAILED=0
+	mkdir -p "$T/origins/$1" && cd "$T/origins/$1" || exit 1
+	export SKEW_FILE=$PWD/clock
+	in_origin "$1" eval "$(printf '%q ' "${@:2}"); finish"
+)
+
+proxies_find_revoked() { # node folder
+	fails_with 'certificate revoked' accepts "$@"
 }

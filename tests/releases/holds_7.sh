@@ -92,6 +92,7 @@ origin_holds_at() { # name level
 	check "$1, level $2: the node issues" wait_for 20 issues east
 	check "$1, level $2: it renews an old certificate" renew new "$T/good" east
 	from_level 8 origin_holds_8 "$@"
+	from_level 9 origin_holds_9 "$@"
 }
 
 origin_holds() { # name

@@ -93,12 +93,6 @@ hsm_issuer_signs() { # node
 	hsm_domain_signs "$1" new && cmp new/issuer.pem "$T/by-hsm/issuer.pem"
 }
 
-holds_shared_keys() { # node
-	local id
-	id=$(node_id "$1") && as_operator "$1" /v1/view |
-		holds "[.issuers[] | select(.class == \"shared\") | any(.holders[]; . == $id)] == [true, true]"
-}
-
 # Opening the recovery key takes seconds, so this runs only at the newest level.
 hsm_restore_holds() { # when
 	must "$1: a snapshot is saved" q snapshot save "$T/new.snapshot"

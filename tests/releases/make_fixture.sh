@@ -23,6 +23,8 @@ fi
 . "$here/history_7.sh"
 # shellcheck source=tests/releases/history_8.sh
 . "$here/history_8.sh"
+# shellcheck source=tests/releases/history_9.sh
+. "$here/history_9.sh"
 PATH=$release/build/bin:$PATH
 fixture_world "$1"
 cd "$T" && mkdir reported || exit 1
@@ -73,6 +75,7 @@ report() { # name command...
 
 must "a clock that can be set" clock_make
 from_level 7 origins_make
+from_level 9 incidents_make
 clock_set "$ahead_s"
 if [ "$LEVEL" -ge 7 ]; then
 	must "a trust domain under a corporate CA" corporate_domain_new
@@ -135,6 +138,7 @@ must "and let in again" q revoke pay/batch --lift
 
 from_level 7 last_day_7
 from_level 8 last_day_8
+from_level 9 last_day_9
 
 must "a second administrator" q operator add bob --new "$T/bob"
 # snapshot restore is refused where nodes need more than one signature.
@@ -149,6 +153,7 @@ must "is revoked on every node" q revoke "$(serial revoked-last)" --wait all
 
 from_level 7 leave_requests_waiting
 from_level 8 leave_tokens_waiting
+from_level 9 leave_requests_waiting_9
 must "a proof" wait_for 20 q log prove "$(serial good-south)" --out proof
 must "the keys that verify it" q trust verify admin/trust.json --root admin/root.pem --keys keys
 must "a snapshot" q snapshot save snapshot

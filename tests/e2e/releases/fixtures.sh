@@ -16,6 +16,8 @@ set -u
 . "$ROOT/tests/releases/holds_7.sh"
 # shellcheck source=tests/releases/holds_8.sh
 . "$ROOT/tests/releases/holds_8.sh"
+# shellcheck source=tests/releases/holds_9.sh
+. "$ROOT/tests/releases/holds_9.sh"
 if [ $# -eq 0 ]; then
 	set -o pipefail
 	runs=()
@@ -125,6 +127,7 @@ cluster_holds() { # when
 	local n
 	from_level 7 cluster_holds_7 "$1"
 	from_level 8 cluster_holds_8 "$1"
+	from_level 9 cluster_holds_9 "$1"
 	for n in east west south; do history_holds "$1, $n" "$n"; done
 	check "$1: the four nodes have one log" wait_for 20 heads_equal east,west,south,north
 	check "$1: the old checkpoint is of that log" q log compare checkpoint
@@ -189,6 +192,7 @@ check "the level is still the release's" level_is east "$LEVEL"
 cluster_holds "level $LEVEL"
 from_level 7 requests_before_finalization
 from_level 8 before_finalization_8
+from_level 9 before_finalization_9
 
 # ---- After the upgrade ----
 
@@ -204,4 +208,5 @@ from_level 8 check "bob acknowledges the root key's action" acknowledges bob
 must "all nodes are lost" all_stop
 restore_holds "restored at level $NEWEST_LEVEL" new.snapshot
 from_level 7 origins_hold
+from_level 9 incidents_hold
 finish
