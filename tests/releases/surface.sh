@@ -17,6 +17,8 @@ set -u
 . "$ROOT/tests/releases/tour_7.sh"
 # shellcheck source=tests/releases/tour_8.sh
 . "$ROOT/tests/releases/tour_8.sh"
+# shellcheck source=tests/releases/tour_9.sh
+. "$ROOT/tests/releases/tour_9.sh"
 SOURCE=${SOURCE:-$ROOT}
 world_new
 cd "$T" && mkdir bin answers || exit 1
@@ -46,6 +48,7 @@ json_fields() {
 	tour_recovery
 	if quorate upgrade status --help >/dev/null 2>&1; then tour_7; fi
 	if quorate federate endpoint --help >/dev/null 2>&1; then tour_8; fi
+	if quorate help --all 2>/dev/null | grep -q 'member restore'; then tour_9; fi
 	find answers -empty -delete
 	json_fields
 } >facts
