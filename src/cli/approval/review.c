@@ -189,6 +189,13 @@ static json_t *node_fields(const struct request *r)
 	return rows;
 }
 
+bool review_tables_lead(
+    FILE *f, const struct session *s, const struct request *r)
+{
+	return !terminal_is(f) && !request_is_recovery(r) &&
+	       !cli_flag(s->args, "-f");
+}
+
 void review_print_tables(
     FILE *f, const struct session *s, const struct request *r, bool all_said)
 {
@@ -199,7 +206,8 @@ void review_print_tables(
 	json_t *rows = all ? json_incref(r->fields) : node_fields(r);
 
 	if (all || !all_said) {
-		(void)fputc('\n', f);
+		if (!review_tables_lead(f, s, r))
+			(void)fputc('\n', f);
 		output_table(f, r->acts, REQUEST_COLUMNS);
 	}
 	if (json_array_size(rows) > 0) {

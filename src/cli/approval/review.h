@@ -7,6 +7,10 @@
 /* Who asks for what, former and new values, what stops working, and the
  * requester's warnings.  True: no table of the changes could add to that. */
 bool review_print_effect(FILE *f, struct session *s, struct request *r);
+/* Do the tables come before the sentences?  A script finds the table of changes
+ * on the first line, except in a recovery and with -f. */
+bool review_tables_lead(
+    FILE *f, const struct session *s, const struct request *r);
 /* That table unless all_said.  The signed fields follow with --verbose, or if f
  * is no terminal. */
 void review_print_tables(

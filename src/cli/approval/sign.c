@@ -211,16 +211,21 @@ static enum code show_and_sign(struct cli_args *a, struct request *r,
     const char *word, const char *real, struct err *e)
 {
 	bool yes = cli_flag(a, "--yes"), words = a->form != FORM_JSON;
-	bool all_said = words && review_print_effect(a->out, a->session, r);
+	bool led = words && review_tables_lead(a->out, a->session, r), all_said;
 	enum code rc = E_OK;
 
+	if (led) {
+		review_print_tables(a->out, a->session, r, false);
+		(void)fputc('\n', a->out);
+	}
+	all_said = words && review_print_effect(a->out, a->session, r);
 	if (!words && !request_is_recovery(r))
 		review_warn(a->err, a->session, r);
 	if (yes && (rc = add_signature(
 			r, a->session, a->operands[0], real, e)) == E_OK)
 		rc = tell_signed(a, r, word, true, e);
 	/* The comparison with the file has read the tables for the signer. */
-	if (words && (!cli_flag(a, "-f") || cli_flag(a, "--verbose")))
+	if (words && !led && (!cli_flag(a, "-f") || cli_flag(a, "--verbose")))
 		review_print_tables(a->out, a->session, r, all_said);
 	if (words &&
 	    rc == E_OK) /* r may have a signature that the file lacks */

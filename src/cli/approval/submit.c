@@ -292,8 +292,14 @@ static enum code tell(
     struct cli_args *a, struct afterwards *w, bool lifts, struct err *e)
 {
 	bool lacking = lifts && !lift_is_everywhere(w->s);
+	bool piped = !terminal_is(a->out);
 	enum code rc;
 
+	/* A script finds the table on the first line. */
+	if (piped && a->form != FORM_JSON) {
+		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+		(void)fputc('\n', a->out);
+	}
 	answer(a, w);
 	rc = lacking         ? finish_lift(a, w, e)
 	     : w->index == 0 ? tell_unlogged(a, w, e)
@@ -302,8 +308,8 @@ static enum code tell(
 		return rc;
 	if (!w->nobody)
 		enforcement_print(a->out, w->s);
-	if (!terminal_is(a->out) || cli_flag(a, "--verbose") ||
-	    json_object_get(w->asked, ASKED_UNNAMED) != NULL) {
+	if (!piped && (cli_flag(a, "--verbose") ||
+			  json_object_get(w->asked, ASKED_UNNAMED) != NULL)) {
 		(void)fputc('\n', a->out);
 		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
 	}
