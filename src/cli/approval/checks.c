@@ -266,10 +266,17 @@ static enum code check_upstream(const struct step *t, struct err *e)
 	return check_chain(t, had, u, e);
 }
 
+static struct rotation_gate gate_of(const struct step *t)
+{
+	return (struct rotation_gate){.s = t->s,
+	    .force = t->c->force,
+	    .wait_s = t->k->wait_s,
+	    .requested = t->k->decided_on.len > 0 && !t->k->was_waived};
+}
+
 static enum code check_takeover(const struct step *t, struct err *e)
 {
-	const struct rotation_gate gate = {
-	    .s = t->s, .force = t->c->force, .wait_s = t->k->wait_s};
+	const struct rotation_gate gate = gate_of(t);
 
 	return rotation_other_root(t->was) != NULL
 		   ? rotation_check_takeover(&gate, e)
@@ -293,8 +300,7 @@ static enum code check_cross(const struct step *t, struct err *e)
 static enum code check_bundle(const struct step *t, struct err *e)
 {
 	static const struct ca_bundle none;
-	const struct rotation_gate gate = {
-	    .s = t->s, .force = t->c->force, .wait_s = t->k->wait_s};
+	const struct rotation_gate gate = gate_of(t);
 	const struct ca_bundle *b = &t->c->u.set_trust_bundle;
 	const struct ca_bundle *had = rotation_other_root(t->was);
 

@@ -16,6 +16,7 @@ struct checks {
 	/* The commands are of `root rotate`.  `root withdraw` can sign the same
 	 * as its last step, and does not wait for the workloads. */
 	bool rotates;
+	bool was_waived; /* the requester skipped the checks of a rotation */
 	unsigned wait_s; /* for the nodes to publish the roots */
 	/* Set to why the nodes would refuse the commands, if they would. */
 	struct err refusal;

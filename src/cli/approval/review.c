@@ -110,7 +110,7 @@ static void print_skipped(FILE *f, struct session *s, struct request *r)
 		env->commands[i].force = false;
 	}
 	if (any || (ends && !k.rotates)) {
-		k.rotates = true;
+		k.rotates = k.was_waived = true;
 		rc = try_quietly(s, r, &k, &why);
 	}
 	for (size_t i = 0; i < env->commands_n; i++)

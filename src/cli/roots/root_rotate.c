@@ -669,7 +669,9 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 		rc = session_open(&r.s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK) {
 		r.s->change->repeats = true;
-		r.gate = (struct rotation_gate){r.s, cli_flag(a, "--force"), ROTATION_WAIT_S};
+		r.gate = (struct rotation_gate){.s = r.s,
+		    .force = cli_flag(a, "--force"),
+		    .wait_s = ROTATION_WAIT_S};
 		rc = cli_flag(a, "--dry-run") ? preview(&r, e) : go_on(&r, e);
 	}
 	root_next_free(&r.next);

@@ -1,5 +1,7 @@
 #include "cli/roots/rotation.h"
 
+#include <string.h>
+
 #include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "ca/model/endpoint.h"
@@ -130,6 +132,66 @@ enum code rotation_await_roots(
 	    e);
 }
 
+static bool publishes_roots(json_t *view, uint64_t index)
+{
+	json_t *why = json_object_get(json_object_get(view, "lacking"), "why");
+	const char *place;
+	json_t *word;
+
+	json_object_foreach(json_object_get(why, "roots"), place, word)
+	{
+		if (json_is_string(word) &&
+		    strcmp(json_string_value(word), "outdated") == 0)
+			return false;
+	}
+	return everywhere_is_out(view, index, EVERYWHERE_ROOTS);
+}
+
+/* Is some node silent, while every other one publishes the current roots?  It
+ * warns if so. */
+static bool only_silence_remains(struct session *s)
+{
+	const struct ca_view *v;
+	struct client *c = NULL;
+	size_t silent = 0;
+	json_t *view;
+	struct err why;
+	bool ok = session_view(s, &view, &why) == E_OK &&
+		  everywhere_client(s, view, &c, &why) == E_OK &&
+		  session_seen(s, &v, &why) == E_OK;
+
+	for (size_t i = 0; ok && i < client_servers(c); i++) {
+		if (client_get_json_at(c, i, "/v1/view", &view, NULL) != E_OK) {
+			silent++;
+			continue;
+		}
+		ok = publishes_roots(view, v->trust_index);
+		json_decref(view);
+	}
+	client_close(c);
+	if (!ok || silent == 0)
+		return false;
+	output_warnings(s->err,
+	    span_str("Warning: a node does not answer, so only the requester's "
+		     "command has seen it publish the roots. quorate status "
+		     "names it."));
+	return true;
+}
+
+/* The requester saw every node publish these roots, and a change of them voids
+ * the request.  So a node that has stopped since is no reason to refuse it. */
+static enum code await_roots(const struct rotation_gate *g, struct err *e)
+{
+	enum code rc;
+
+	if (g->requested && only_silence_remains(g->s))
+		return E_OK;
+	rc = rotation_await_roots(g->s, g->wait_s, e);
+	return rc == E_UNAVAILABLE && g->requested && only_silence_remains(g->s)
+		   ? E_OK
+		   : rc;
+}
+
 /* Every node publishes these roots, and every workload has renewed since: some
  * take new roots only then. */
 static enum code check_evidence(const struct rotation_gate *g, struct err *e)
@@ -141,7 +203,7 @@ static enum code check_evidence(const struct rotation_gate *g, struct err *e)
 
 	if (g->force)
 		return E_OK;
-	if ((rc = rotation_await_roots(g->s, g->wait_s, e)) != E_OK ||
+	if ((rc = await_roots(g, e)) != E_OK ||
 	    (rc = session_seen(g->s, &v, e)) != E_OK)
 		return rc;
 	from_ms = ca_roots_settled_ms(v);

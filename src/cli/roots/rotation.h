@@ -54,6 +54,7 @@ struct rotation_gate {
 	struct session *s;
 	bool force;
 	unsigned wait_s; /* for the nodes to publish the roots */
+	bool requested;  /* the step passed these checks for its requester */
 };
 
 /* May the next root take over (step 2), or the previous one go (step 3)?

@@ -60,7 +60,7 @@ static enum code find_due(struct preview *p, struct session *s,
 
 static enum code check_step(struct session *s, int step, struct err *e)
 {
-	const struct rotation_gate gate = {s, false, ROTATION_WAIT_S};
+	const struct rotation_gate gate = {.s = s, .wait_s = ROTATION_WAIT_S};
 	struct ca_result node = {0};
 	const struct ca_view *v;
 	enum code rc;

@@ -22,9 +22,18 @@ later() { # seconds-ahead
 	clock_set "$1" && clock_confirmed "$(token east shop tick)"
 }
 
+west_cannot_publish() {
+	node_stop west && rm -r published && touch published && node_start west && wait_for 20 alarms west publish.dir
+}
+
+west_publishes_again() {
+	node_stop west && rm published && mkdir published && node_start west && node_wait west
+}
+
 must "a clock" clock_make
 must "a trust domain with a P-384 root" domain_new east --key p384
-must "west joins" node_join west
+mkdir published
+must "west joins" node_join west --set "publish.dir=$T/published"
 must "south joins" node_join south
 must "east's tokens are taken" cluster_keys east
 must "a backup" q snapshot save before
@@ -41,10 +50,12 @@ must "a workload gets a certificate under the first root" wait_for 20 request "$
 must "step 2 is requested" asks step2.pem "${rotate[@]}"
 check "which says what becomes of backups" grep 'existing backups can be restored only' asked
 must "south stops" node_stop south
-expect 0 "the signer learns that the command would now refuse it" 'submit would refuse this now: every node must publish' \
+expect 0 "the signer is told that a node does not answer" 'a node does not answer, so only the requester' \
 	as_bob sign step2.pem --yes
+check "but not that submit would refuse it" prints_no 'would refuse' as_bob sign step2.pem
+must "an unrelated change comes first" wait_for 20 approved cluster add mars
+check "it is applied without south, which had published the new root" q submit step2.pem
 must "south returns" eval 'node_start south && node_wait south'
-must "then it is submitted" q submit step2.pem
 expect 0 "step 2 asks for a new backup" 'quorate snapshot save FILE' q "${rotate[@]}"
 check "so does status" warns_of_backup true
 must "a new backup" q snapshot save after
@@ -62,10 +73,16 @@ expect 0 "who sees the backups too" 'Backups from before step 2' as_bob sign ste
 
 must "another day passes" later 180000
 must "step 3 is due, and signed" asks_and_signs step3.pem "${rotate[@]}"
+must "west can no longer publish" west_cannot_publish
 must "south stops again" node_stop south
-expect 1 "submit refuses it, as the command would" 'not submitted: every node must publish' q submit step3.pem --timeout 1s
+expect 1 "submit refuses it for a node that answers, as the command would" \
+	"not submitted: every node must publish.*${ADDR[west]}" q submit step3.pem --timeout 1s
+must "west can publish again" west_publishes_again
+must "a forced step 3 is requested too" wait_for 20 asks forced.pem "${rotate[@]}" --force
+expect 0 "its signer learns that nobody has asked south" 'forced, which overrides this: every node must publish' \
+	as_bob sign forced.pem
+check "the step that was due is applied without south" q submit step3.pem
 must "south returns again" eval 'node_start south && node_wait south'
-must "then it is applied" q submit step3.pem
 transcript rotation-complete 0 "${rotate[@]}"
 check "no pod is cut off" status_of east '.cut_off.pods == []'
 
