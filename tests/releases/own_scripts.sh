@@ -28,7 +28,7 @@ copy_tree() {
 	printf '#!/bin/bash\nexec %q "$@"\n' "$PWD/tests/mesh/peers.sh" >"$tree/tests/mesh/peers.sh"
 	printf '. %q\n' "$PWD/tests/releases/own_lib.sh" >>"$tree/tests/lib.sh"
 	[ ! -e "$tree/tests/approval.sh" ] ||
-		printf '. %q\n' "$PWD/tests/releases/own_approval.sh" >>"$tree/tests/approval.sh"
+		sed -E -i -e "$(tests/releases/differences.sh "$version" approval)" "$tree/tests/approval.sh"
 }
 
 # Prints the program that runs it, unless it is left out.
@@ -49,4 +49,4 @@ wrap() { # script in the tree
 
 copy_tree
 find "$tree/tests/e2e" -name '*.sh' | sort | while read -r script; do wrap "$script"; done >"$tree/scripts"
-for name in istio primary_remote; do wrap "$tree/tests/mesh/$name.sh"; done >"$tree/tutorials"
+for name in istio{,_file} primary_{remote,file}; do wrap "$tree/tests/mesh/$name.sh"; done >"$tree/tutorials"
