@@ -152,9 +152,12 @@ static enum code check_key_kind(
 	if (!t->c->force && (had & CA_KEYS_NOT_FOR_ISTIO) == 0 &&
 	    (kind & CA_KEYS_NOT_FOR_ISTIO) != 0)
 		rc = left_for_mesh(t->s->args, t->s, cluster, e);
-	return rc == E_OK && kind >= CA_KEY_MLDSA44
-		   ? successors_check_ml_dsa(t->s, t->was, e)
-		   : rc;
+	if (rc != E_OK || kind < CA_KEY_MLDSA44)
+		return rc;
+	rc = successors_check_ml_dsa(t->s, t->was, e);
+	/* A node that has stopped since has answered the requester. */
+	return t->unchanged && (rc == E_UNAVAILABLE || rc == E_TIMEOUT) ? E_OK
+									: rc;
 }
 
 /* A root rotation certifies the same key again. */

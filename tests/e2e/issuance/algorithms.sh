@@ -162,4 +162,17 @@ all_leave=(q issuer rotate --passphrase-file "$T/passphrase" --key ed25519 --not
 expect 1 "not all leave the mesh by accident" 'use --force' "${all_leave[@]}"
 check "but on purpose" "${all_leave[@]}" --force
 check "the nodes judged all alike" wait_for 10 heads_equal east,west
+
+if has_ml_dsa; then
+	cd "$T" || exit 1
+	must "a second administrator" q operator add bob --new bob
+	must "both must sign" q_all policy set --admin-signatures 2
+	must "an ML-DSA issuer is requested while every node answers" \
+		fails_with 'approval required' rotate mldsa44 --not-for-istio --force
+	must "and signed" q sign order-*.pem --yes --identity bob
+	must "the third node stops" node_stop south
+	must "the others have a quorum" wait_for 20 status_of east .quorum
+	expect 1 "a new request needs that node's answer" 'every node must support ML-DSA' rotate mldsa65 --not-for-istio --force
+	check "the waiting one does not" q submit order-*.pem
+fi
 finish
