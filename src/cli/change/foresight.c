@@ -1,6 +1,7 @@
 #include "cli/change/foresight.h"
 
 #include "base/clock.h"
+#include "ca/apply/rebase.h"
 
 /* Commands that wait for an approval request come before these. */
 static enum code copy_state(

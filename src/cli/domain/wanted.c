@@ -198,6 +198,9 @@ static void list_items(struct wanted *w)
 		const struct ca_cluster *c =
 		    ca_view_cluster(&w->base, span_str(n->name));
 
+		/* Only the section `clusters` grants a witness identities. */
+		if (n->witness && ca_view_cluster(w->now, c->name) == NULL)
+			continue;
 		if (!c->removed &&
 		    !declared_names(d, CA_ADMIN_SET_CLUSTER, c->name))
 			imply(w, CA_ADMIN_SET_CLUSTER, 1)->u.set_cluster = *c;
