@@ -59,8 +59,15 @@ gains_nothing 10 0 'on 1 node'
 must "south's cluster is registered again" q_all cluster add south
 check "level 10 lets its witness choose no keys" stays 2 alarm_over east "$WITNESS"
 must "another witness asks to join" node_ask north --witness
+must "a root rotation begins" q root rotate "${phrase[@]}"
+expect 0 "the new root does not certify west" 'node 2 \(west\) is suspended, so the new root does not certify' \
+	q root rotate --force "${phrase[@]}"
+must "east certifies a till" wait_for 20 certifies east till east
 must "bob is an administrator" q operator add bob --new bob
 must "changes need two signatures" q policy set --admin-signatures 2
+must "the end of east's issuers is requested" asks end.pem issuer revoke east --force "${phrase[@]}"
+expect 0 "its review says what stops, also during the rotation" '1 valid certificate would stop working: shop/till' \
+	as_bob sign end.pem --yes
 must "a lift is requested and signed" asks_and_signs lift.pem issuer suspend west --lift
 must "west is then removed" approved member remove west
 expect 1 "the lift is not submitted" 'removed' q submit lift.pem
