@@ -589,6 +589,10 @@ enum code ca_record_next(const struct ca *ca, struct span identity,
 /* The same backwards: the last one before `before`. */
 enum code ca_record_prev(const struct ca *ca, struct span identity,
     uint64_t before, struct ca_record *out, struct err *e) MUST_CHECK;
+/* That of the certificate at that index; it is empty below level 10. */
+struct descent;
+enum code ca_record_descent(const struct ca *ca, uint64_t index,
+    struct descent *out, struct err *e) MUST_CHECK;
 
 /* As ca_record_next, by the UID of the pod that the certificate is for. */
 enum code ca_record_next_of_pod(const struct ca *ca, struct span uid,

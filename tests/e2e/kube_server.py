@@ -113,6 +113,8 @@ class Stream:
     async def result(self, path, query):
         if self.fields[":method"] in ("PATCH", "PUT"):
             return await write(*path[-3:], json.loads(self.body))
+        if path[-1] == "jwks" and (HERE / "jwks").exists():
+            return 200, json.loads((HERE / "jwks").read_text())
         if path[-1] not in ("namespaces", "configmaps", "authorizationpolicies"):
             return status(404, "the server could not find the requested resource")
         items = list(current(path[-1], query).values())

@@ -35,6 +35,15 @@ enum code ancestors_descent(const struct ca *ca, const struct record_row *row,
 	return E_OK;
 }
 
+enum code ca_record_descent(
+    const struct ca *ca, uint64_t index, struct descent *out, struct err *e)
+{
+	struct record_row row;
+	enum code rc = record_row_get(ca, index, &row, e);
+
+	return rc == E_OK ? ancestors_descent(ca, &row, out, NULL, e) : rc;
+}
+
 enum code ancestors_note(struct ca *ca, const struct ca_view *v,
     struct record_row *row, bool *is_ended, struct err *e)
 {

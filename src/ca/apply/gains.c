@@ -74,7 +74,7 @@ static bool shares_key(const struct ca_cluster *a, const struct ca_cluster *b)
 }
 
 /* Keys that administrators sign for no longer end with the node that chose
- * them. */
+ * them.  Only a key file says that they mean these keys. */
 static bool check_token_keys(
     const struct ca_view *v, const struct ca_cluster *c, struct ca_result *out)
 {
@@ -82,7 +82,7 @@ static bool check_token_keys(
 
 	if (c->keys_node == 0)
 		return had == NULL || had->removed || c->removed ||
-		       !shares_key(had, c) ||
+		       !c->keys_by_node || !shares_key(had, c) ||
 		       ca_gain_check(v, had->keys_node,
 			   "have its cluster's signing keys confirmed", out);
 	if (!ca_gain_check(

@@ -91,7 +91,8 @@ bool ca_may_report_keys(
 	return c != NULL && !c->removed && c->keys_by_node &&
 	       ca_log_grants(v, id, CA_IS_TRUSTED) &&
 	       (v->level < CA_LEVEL_1_4 || !ca_who(v, id).witness ||
-		   (c->keys_n > 0 && ca_keys_hold(v, c)));
+		   (c->keys_n > 0 && ca_keys_hold(v, c) &&
+		       !ca_cluster_has_issuing_node(v, c->name)));
 }
 
 bool ca_witness_has_keys(const struct ca_view *v, const struct ca_cluster *c)

@@ -53,7 +53,7 @@ bool ca_node_serves(const struct ca_view *v, uint64_t id);
 
 /* May the node report its cluster's service-account signing keys, with which it
  * could get any identity?  From level 10 a witness node may only replace keys
- * that are in force. */
+ * that are in force, in a cluster without an issuing node. */
 bool ca_may_report_keys(
     const struct ca_view *v, uint64_t id, const struct ca_cluster *c);
 /* Can a witness node choose the keys of that cluster's tokens? */

@@ -6,6 +6,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/gains.h"
 #include "ca/apply/rebase.h"
+#include "ca/model/standing.h"
 #include "cli/approval/replaced.h"
 #include "cli/certs/suspension_check.h"
 #include "cli/change/left.h"
@@ -53,6 +54,11 @@ static enum code check_cluster(const struct step *t, struct err *e)
 	(void)e;
 	if (!t->c->u.set_cluster.removed)
 		cluster_warn(t->s->err, &t->c->u.set_cluster);
+	if (t->is != NULL && ca_witness_has_keys(t->is, &t->c->u.set_cluster))
+		(void)fprintf(t->s->err,
+		    "Warning: whoever runs the witness node of cluster %.*s "
+		    "could then choose its signing keys, and get identities.\n",
+		    SPAN_ARG(t->c->u.set_cluster.name));
 	return E_OK;
 }
 
@@ -118,6 +124,7 @@ static enum code check_restore(const struct step *t, struct err *e)
 	const struct ca_restore *r = &t->c->u.restore;
 	enum code rc = restoring_check(t->s, t->was, t->c, e);
 
+	restoring_warn_forced(t->s, t->c);
 	return rc == E_OK
 		   ? approve_check_addresses(t->s->err, t->was, &r->heir, e)
 		   : rc;

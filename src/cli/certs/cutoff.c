@@ -265,6 +265,8 @@ static enum code note_ending(
 		return is == NULL || loses_trust(f, is) ? E_OK : E_NOTFOUND;
 	d->certs++;
 	d->revoked = f->was->level >= CA_LEVEL_1_4;
+	d->unlisted += !ca_is_shared(is) &&
+		       !ca_has_right(ca_who(f->is, is->node), CA_IS_MEMBER);
 	rc = add_holder(d->holders, cert, e);
 	return rc == E_OK && !d->revoked ? E_NOTFOUND : rc;
 }
@@ -474,6 +476,13 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 	return read_pods(&q, s, e);
 }
 
+static bool takes_tokens(const struct ca_view *v, const struct ca_cluster *c)
+{
+	return ca_cluster_refusal(v, c) == NULL &&
+	       (c->keys_node == 0 ||
+		   ca_log_grants(v, c->keys_node, CA_IS_TRUSTED));
+}
+
 static enum code count_cluster(struct cutoff *out, struct session *s,
     const struct foresight *f, const struct ca_cluster *had, struct err *e)
 {
@@ -486,8 +495,7 @@ static enum code count_cluster(struct cutoff *out, struct session *s,
 		out->effect = CUTOFF_OTHER_TOKENS;
 	else if (!cluster_keeps_namespaces(had, has))
 		out->effect = CUTOFF_NOT_RENEWED;
-	else if (ca_cluster_refusal(f->was, had) == NULL &&
-		 ca_cluster_refusal(f->is, has) != NULL)
+	else if (takes_tokens(f->was, had) && !takes_tokens(f->is, has))
 		out->effect = CUTOFF_NO_TOKENS;
 	else
 		return E_OK;
@@ -565,9 +573,10 @@ enum code cutoff_count(struct cutoff *out, struct session *s,
 
 json_t *cutoff_descendants_json(const struct cutoff *c)
 {
-	return json_pack("{s:I, s:b, s:O}", "certificates",
+	return json_pack("{s:I, s:b, s:I, s:O}", "certificates",
 	    (json_int_t)c->descendants.certs, "revoked", c->descendants.revoked,
-	    "holders", c->descendants.holders);
+	    "unlisted", (json_int_t)c->descendants.unlisted, "holders",
+	    c->descendants.holders);
 }
 
 /* ---- Counting and saying ---- */

@@ -16,6 +16,7 @@ enum cutoff_effect {
 /* What other issuers have renewed from the certificates of ended ones. */
 struct cutoff_descendants {
 	uint64_t certs;
+	uint64_t unlisted; /* of those, by a node that signs no more CRLs */
 	json_t *holders;
 	bool revoked; /* otherwise they stay valid, and are counted only here */
 };

@@ -114,8 +114,10 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 		    f);
 	else if (c->effect == CUTOFF_NO_TOKENS)
 		(void)fputs(
-		    "Their cluster's pods would get no certificates until "
-		    "it has a node or signing keys again.\n",
+		    "No trusted node would give their cluster's pods a "
+		    "certificate "
+		    "until it has a new node, or administrators register its "
+		    "signing keys with quorate cluster set-jwks.\n",
 		    f);
 	else if (c->effect == CUTOFF_LACKS_ROOT)
 		(void)fputs(
@@ -146,7 +148,9 @@ static void print_descendants(
 	if (d->revoked)
 		(void)fprintf(f,
 		    "%llu of them %s renewed by another issuer, and would be "
-		    "revoked for good. These holders must enroll again: ",
+		    "revoked for good on its next CRL. These holders must "
+		    "enroll "
+		    "again: ",
 		    (unsigned long long)d->certs, one ? "was" : "were");
 	else
 		(void)fprintf(f,
@@ -156,6 +160,12 @@ static void print_descendants(
 		    (unsigned long long)d->certs, one ? "" : "s");
 	print_holders(f, d->holders, all);
 	(void)fputs(".\n", f);
+	if (d->unlisted > 0)
+		(void)fprintf(f,
+		    "But %llu of those would keep passing, because a removed "
+		    "node signs no more CRLs. Suspend or revoke its issuers "
+		    "too.\n",
+		    (unsigned long long)d->unlisted);
 }
 
 void cutoff_print(FILE *f, struct session *s, const struct cutoff *c,

@@ -263,6 +263,35 @@ static void print_ambient_advice(FILE *f, struct session *s)
 		    f);
 }
 
+/* A root rotation passes a suspended node over. */
+static void print_issuer_advice(FILE *f, const struct round *r)
+{
+	const struct ca_node *n =
+	    ca_view_node(r->v, r->sent->command->u.suspend.nodes[0]);
+	bool signs = false, is_certified = false;
+
+	if (n == NULL || n->removed || !n->has_issuer)
+		return;
+	for (size_t i = 0; i < r->v->issuers_n; i++) {
+		const struct ca_issuer *is = &r->v->issuers[i];
+
+		if (is->node != n->id ||
+		    !ca_issuer_signs(r->v, is, clock_unix_ms() / 1000))
+			continue;
+		signs = true;
+		is_certified |= !is->under_last;
+	}
+	if (!signs)
+		(void)fprintf(f,
+		    "Next: That node has no issuer now. With the root key, "
+		    "run: quorate issuer rotate %.*s\n",
+		    SPAN_ARG(n->cluster));
+	else if (!is_certified)
+		(void)fputs("Next: The new root has not certified that node's "
+			    "issuers. Run: quorate root rotate\n",
+		    f);
+}
+
 static void print_next(FILE *f, const struct round *r)
 {
 	if (count_at_least(r, UNPUBLISHED) < json_array_size(r->members) &&
@@ -281,6 +310,8 @@ static void print_next(FILE *f, const struct round *r)
 		    f);
 	else if (!is_lift(r))
 		print_block_advice(f, r);
+	else
+		print_issuer_advice(f, r);
 }
 
 static enum code tell(struct cli_args *a, struct round *r, struct err *e)

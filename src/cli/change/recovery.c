@@ -57,6 +57,7 @@ enum code recovery_read(struct recovery *r, const struct session *s,
 	    .last_index = output_number(facts, "last_index"),
 	    .last_time_ms = output_number(facts, "last_time_ms"),
 	    .undone = json_array(),
+	    .suspended = json_is_true(json_object_get(facts, "suspended")),
 	    .certified = json_incref(json_object_get(facts, "certified"))};
 	if ((rc = ca_replay_open(&r->trust, pki_ca_crypto(), e)) != E_OK ||
 	    (rc = json_trust_take(r->trust, logged, e)) != E_OK ||
@@ -217,6 +218,11 @@ static void print_risks(FILE *f, const struct recovery *r)
 	struct err why = {0};
 
 	print_window(f, r);
+	if (r->suspended)
+		(void)fprintf(f,
+		    "WARNING: node %llu is suspended as stolen, and would be "
+		    "the only voter.\n",
+		    (unsigned long long)r->node);
 	if (v->policy.recovery_cluster.len == 0)
 		(void)fputs(
 		    "The policy names no --recovery-cluster: make sure that "
@@ -450,6 +456,7 @@ enum code recovery_block(struct buf *out, const struct recovery *r,
 	o = statement(r);
 	json_set(o, "last_time_ms", json_u64(r->last_time_ms));
 	json_set(o, "trust", list);
+	json_set(o, "suspended", json_boolean(r->suspended));
 	(void)json_object_set(o, "certified", r->certified);
 	text = json_failed(o) ? NULL : json_dumps(o, JSON_COMPACT);
 	rc = text != NULL && buf_add_str(out, text) ? E_OK : err_nomem(e);
@@ -554,48 +561,6 @@ static void print_shared(FILE *f, const struct recovery *r,
 			fate = "goes to the new node";
 	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
 	(void)fprintf(f, "The key of shared issuer %.12s %s.\n", key_id, fate);
-}
-
-/* The log lacks what those nodes issued after it ends. */
-void recovery_print_revoked(FILE *f, const struct recovery *r)
-{
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-	json_t *workloads = json_object(), *of, *value;
-	struct buf names = {0};
-	uint64_t n = 0;
-	const char *id;
-
-	for (size_t i = 0; i < r->view->issuers_n; i++) {
-		const struct ca_issuer *is = &r->view->issuers[i];
-
-		hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-		if (!recovery_loses(r, is) || is->state == CA_ISSUER_REVOKED)
-			continue;
-		of = json_object_get(r->certified, key_id);
-		n += output_number(of, "certificates");
-		(void)json_object_update(
-		    workloads, json_object_get(of, "workloads"));
-	}
-	json_object_foreach(workloads, id, value)
-	{
-		json_t *name = json_string(id);
-
-		buf_add_str(&names, names.len > 0 ? ", " : "");
-		look_add(&names, name, AS_NAME);
-		json_decref(name);
-	}
-	(void)fputs(
-	    "The removed nodes' issuers are revoked: proxies will refuse "
-	    "all their certificates, so restart the workloads that have one.\n",
-	    f);
-	if (names.len > 0)
-		(void)fprintf(f,
-		    "At least %llu valid certificate%s would stop working, "
-		    "among "
-		    "them those of %.*s.\n",
-		    (unsigned long long)n, n == 1 ? "" : "s", SPAN_ARG(names));
-	buf_free(&names);
-	json_decref(workloads);
 }
 
 void recovery_print_request(FILE *f, const char *requester,

@@ -19,10 +19,11 @@ struct recovery {
 	json_t *undone;
 	uint64_t trust_lost;
 	json_t *certified; /* as certified_json(); no signature covers it */
+	bool suspended;    /* the node is, by its own log; nor this */
 };
 
-/* facts: {node, last_index, last_time_ms, trust, certified}.  The trust entries
- * must follow from the session's root. */
+/* facts: {node, last_index, last_time_ms, trust, certified, suspended}.  The
+ * trust entries must follow from the session's root. */
 enum code recovery_read(struct recovery *r, const struct session *s,
     const json_t *facts, bool restores, struct err *e) MUST_CHECK;
 /* Saves the undone revocations of issuers in the operator directory.  False,

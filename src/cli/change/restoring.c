@@ -106,23 +106,40 @@ static enum code check_clock(
 	    (unsigned long long)((there_ms - here_ms) / 1000));
 }
 
+static bool is_rolled_back(
+    const struct session *s, const struct ca_admin *c, struct err *why)
+{
+	return s->local != NULL &&
+	       output_number(s->local, "id") == c->u.restore.survivor &&
+	       newest_head_check(s, s->local, why) != E_OK;
+}
+
 enum code restoring_check_log(
     struct session *s, const struct ca_admin *c, struct err *e)
 {
 	struct err why = {0};
 
-	if (s->local == NULL ||
-	    output_number(s->local, "id") != c->u.restore.survivor ||
-	    newest_head_check(s, s->local, &why) == E_OK)
+	if (c->force || !is_rolled_back(s, c, &why))
 		return E_OK;
-	if (!c->force)
-		return err_set(e, why.code,
-		    "%s. Give it the newest copy, or add --force and repeat "
-		    "them",
-		    why.text);
-	(void)err_wrap(&why, why.code, "warning");
-	output_error(s->err, why.text);
-	return E_OK;
+	return err_set(e, why.code,
+	    "%s. Give it the newest copy, or add --force and repeat them",
+	    why.text);
+}
+
+/* --force has no other use here, so it tells a signer who has seen less. */
+void restoring_warn_forced(struct session *s, const struct ca_admin *c)
+{
+	struct err why = {0};
+
+	if (!c->force || c->u.restore.survivor == 0)
+		return;
+	if (!is_rolled_back(s, c, &why))
+		(void)err_set(&why, E_CONFLICT,
+		    "this goes on even if the volume of node %llu is an "
+		    "earlier "
+		    "copy, and the revocations since then would be lost",
+		    (unsigned long long)c->u.restore.survivor);
+	(void)fprintf(s->err, "Warning: %s.\n", why.text);
 }
 
 enum code restoring_check(struct session *s, const struct ca_view *v,

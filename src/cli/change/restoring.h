@@ -13,10 +13,11 @@ enum code restoring_find(struct session *s, const struct ca_node *lost,
  * not read. */
 enum code restoring_check(struct session *s, const struct ca_view *v,
     const struct ca_admin *c, struct err *e) MUST_CHECK;
-/* One of those checks: was the survivor's volume rolled back?  With c->force it
- * only warns. */
+/* One of those checks: was the survivor's volume rolled back?  c->force skips
+ * it, and the second function then warns. */
 enum code restoring_check_log(
     struct session *s, const struct ca_admin *c, struct err *e) MUST_CHECK;
+void restoring_warn_forced(struct session *s, const struct ca_admin *c);
 
 /* Call it before the operator signs these commands.  Two voters that each
  * restored the other would fork the log, so it refuses if this operator has

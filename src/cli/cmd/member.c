@@ -38,7 +38,8 @@ static const struct column rows[] = {
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
-	json_t *o;
+	json_t *o, *row;
+	size_t i;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc != E_OK || (rc = session_get(s, "/v1/status", &o, e)) != E_OK)
@@ -48,6 +49,12 @@ static enum code run_list(struct cli_args *a, struct err *e)
 		    "There is no quorum at node %llu, and this is what it "
 		    "sees. Next: quorate status\n",
 		    (unsigned long long)output_number(o, "id"));
+	json_array_foreach(json_object_get(o, "members"), i, row)
+	{
+		if (a->form != FORM_JSON &&
+		    json_is_true(json_object_get(row, "suspended")))
+			json_set(row, "issuing", json_string("suspended"));
+	}
 	return output_list(
 	    a, json_object_get(o, "members"), rows, "No member is known.", e);
 }

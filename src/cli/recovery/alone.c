@@ -55,8 +55,7 @@ static enum code check_cluster(const struct lost *l, struct err *e)
 
 static enum code check_standing(const struct lost *l, struct err *e)
 {
-	if (cli_flag(l->a, "--force") ||
-	    !json_is_true(json_object_get(l->facts, "suspended")))
+	if (cli_flag(l->a, "--force") || !l->recovery.suspended)
 		return E_OK;
 	return err_set(e, E_DENIED,
 	    "node %llu is suspended, and would become the only voter. Recover "

@@ -570,8 +570,12 @@ static enum code complete(struct rotation *r, struct err *e)
 	}
 	if (rc == E_OK && (n > 0 || is_repeated(r, v, "2")))
 		return say(r, 2,
-		    "the new root is active and has certified all issuers; the "
-		    "previous root is still trusted.",
+		    v->suspended.n > 0
+			? "the new root is active and has certified the issuers "
+			  "that are not suspended; the previous root is still "
+			  "trusted."
+			: "the new root is active and has certified all "
+			  "issuers; the previous root is still trusted.",
 		    e);
 	if (rc == E_OK)
 		rc = end_last_root(r, e);

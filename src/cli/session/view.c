@@ -158,8 +158,13 @@ enum code view_issuers(json_t *view, const char *word, const char *state,
 		    "node %llu has no issuer %.63s that can be %s (see "
 		    "`quorate issuer list`)",
 		    (unsigned long long)node, word, state);
-	return json_array_size(out) > 0
-		   ? E_OK
+	if (json_array_size(out) > 0)
+		return E_OK;
+	return output_find(issuers, "name", word) != NULL
+		   ? err_set(e, E_NOTFOUND,
+			 "there is no issuer %.63s that can still be %s (see "
+			 "`quorate issuer list`)",
+			 word, state)
 		   : nobody(issuers, "name", "issuer", word, e);
 }
 

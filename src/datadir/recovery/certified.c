@@ -1,8 +1,11 @@
 #include "datadir/recovery/certified.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/text.h"
+#include "ca/apply/subject.h"
+#include "ca/model/descent.h"
 #include "wire/wire.h"
 
 static bool is_valid(
@@ -10,17 +13,20 @@ static bool is_valid(
 {
 	struct ca_revoked revoked;
 
-	return i->uri.len > 0 && i->profile != CA_PROFILE_NODE &&
+	return i->profile != CA_PROFILE_NODE &&
 	       i->not_after_s >= now_ms / 1000 &&
 	       ca_revoked_get(ca, i->issuer, i->serial, &revoked, NULL) != E_OK;
 }
 
-static bool add(json_t *all, const struct ca_issue *i)
+static bool add(json_t *all, const struct ca_issue *i, const struct descent *d)
 {
-	char key_id[2 * CA_KEY_ID_LEN + 1], uri[CA_URI_MAX + 1];
+	char key_id[2 * CA_KEY_ID_LEN * (1 + DESCENT_MAX) + 1];
+	char uri[CA_URI_MAX + 1];
 	json_t *of, *count, *workloads;
 
 	hex_encode(key_id, i->issuer, CA_KEY_ID_LEN);
+	hex_encode(
+	    key_id + strlen(key_id), descent_span(d).p, descent_span(d).len);
 	if (json_object_get(all, key_id) == NULL)
 		json_set(all, key_id,
 		    json_pack("{s:i, s:{}}", "certificates", 0, "workloads"));
@@ -28,24 +34,28 @@ static bool add(json_t *all, const struct ca_issue *i)
 	count = json_object_get(of, "certificates");
 	workloads = json_object_get(of, "workloads");
 	if (json_object_size(workloads) < CERTIFIED_NAMED_MAX &&
-	    span_copy(uri, sizeof(uri), i->uri))
+	    span_copy(uri, sizeof(uri),
+		i->uri.len > 0 ? i->uri : subject_first_name(i)))
 		json_set(workloads, uri, json_true());
 	return json_integer_set(count, json_integer_value(count) + 1) == 0 &&
 	       !json_failed(workloads);
 }
 
-static enum code note(const struct ca *ca, struct span raw, uint64_t now_ms,
-    json_t *all, struct err *e)
+static enum code note(const struct ca *ca, const struct ca_record *r,
+    uint64_t now_ms, json_t *all, struct err *e)
 {
 	struct ca_entry *en = malloc(sizeof(*en));
 	struct wire_memory *mem = NULL;
+	struct descent d;
 	enum code rc;
 
 	if (en == NULL)
 		return err_nomem(e);
-	rc = wire_entry_decode(raw, en, &mem, e);
+	rc = wire_entry_decode(r->raw, en, &mem, e);
 	if (rc == E_OK && en->kind == CA_ISSUE &&
-	    is_valid(ca, &en->u.issue, now_ms) && !add(all, &en->u.issue))
+	    is_valid(ca, &en->u.issue, now_ms) &&
+	    (rc = ca_record_descent(ca, r->index, &d, e)) == E_OK &&
+	    !add(all, &en->u.issue, &d))
 		rc = err_nomem(e);
 	wire_free(mem);
 	free(en);
@@ -61,6 +71,6 @@ enum code certified_json(
 	for (size_t n = 0; rc == E_OK && n < CERTIFIED_READ_MAX; n++)
 		if ((rc = ca_record_prev(ca, SPAN_EMPTY, r.index, &r, e)) ==
 		    E_OK)
-			rc = note(ca, r.raw, now_ms, *out, e);
+			rc = note(ca, &r, now_ms, *out, e);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }

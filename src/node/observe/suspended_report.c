@@ -17,7 +17,9 @@ void suspended_report(struct node *n, struct front_status *out)
 	suspended_now(n, &all);
 	out->suspended = all;
 	for (size_t i = 0; i < all.n; i++)
-		if (!ca_node_can_pass(
+		if (!ca_has_right(
+			ca_who(n->view, all.v[i].node), CA_IS_MEMBER) &&
+		    !ca_node_can_pass(
 			n->view, all.v[i].node, clock_unix_ms() / 1000))
 			suspensions_remove(&out->suspended, all.v[i].node);
 	out->suspended_published =

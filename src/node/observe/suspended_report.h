@@ -7,7 +7,7 @@
 
 struct node;
 
-/* Leaves out a node whose issuers are all revoked or expired. */
+/* Leaves out a removed node whose issuers are all revoked or expired. */
 void suspended_report(struct node *n, struct front_status *out);
 void suspended_alarm(const struct node *n, const struct suspension *one,
     char *text, size_t size);

@@ -60,6 +60,25 @@ static enum code check_parent_issuer(
 	return rc;
 }
 
+/* Whoever has stolen a node can report a signing key of their own. */
+static enum code check_token_keys(
+    const struct node *n, const struct ca_issue *i, struct err *e)
+{
+	const struct ca_cluster *c = ca_view_cluster(n->view, i->cluster);
+	struct suspensions all;
+
+	if (n->view->level < CA_LEVEL_1_4 || i->via == CA_VIA_CERT ||
+	    c == NULL || n->view->suspended.n + n->offline.suspended.n == 0)
+		return E_OK;
+	suspended_now(n, &all);
+	if (!ca_is_suspended_for(n->view, &all, c->keys_node, n->id))
+		return E_OK;
+	return err_set(e, E_DENIED,
+	    "the signing keys of cluster %.*s come from a suspended node; "
+	    "administrators can register them with quorate cluster set-jwks",
+	    SPAN_ARG(c->name));
+}
+
 /* *out: NULL if the journal does not have it waiting. */
 static enum code find_parent(struct node *n, const struct ca_issue *i,
     struct journaled **out, struct err *e)
@@ -133,6 +152,8 @@ enum code offline_may_issue(
 		rc = check_parent(n, i->parent, e);
 	if (rc == E_OK && i->has_parent)
 		rc = check_parent_issuer(n, i->parent, e);
+	if (rc == E_OK)
+		rc = check_token_keys(n, i, e);
 	if (rc == E_OK)
 		rc = offline_blocks_check(n, i, lineage.holders, e);
 	if (rc != E_OK || n->offline.since_ms == 0)

@@ -83,5 +83,5 @@ node_start east
 must "east is alone" wait_for 30 is_offline east
 expect 1 "a dry run refuses" 'log of node 1 ends at index.*earlier copy' q "${restore[@]}" --dry-run
 expect 1 "so does the restore" 'nothing is restored.*earlier copy.*--force' q "${restore[@]}"
-expect 0 "--force goes on with a warning" 'warning.*revocations since then would be lost' q "${restore[@]}" --force
+expect 0 "--force goes on with a warning" 'Warning.*revocations since then would be lost' q "${restore[@]}" --force
 finish

@@ -381,6 +381,14 @@ TEST(a_witness_node_goes_on_with_keys_in_force_until_its_cluster_is_removed)
 	EXPECT(report_keys(), CA_NOT_ALLOWED, "not authorized");
 }
 
+TEST(a_witness_node_reports_no_keys_beside_an_issuing_node)
+{
+	start_witness(CA_LEVEL_1_4, 1);
+	COMMAND(
+	    cmd_node(&w, 4), c.u.set_node.cluster = S("cluster3"), CA_OK, "");
+	EXPECT(report_keys(), CA_NOT_ALLOWED, "a witness node cannot report");
+}
+
 TEST(keys_that_administrators_register_for_a_witness_are_a_grant)
 {
 	start_witness(CA_LEVEL_1_4, 1);

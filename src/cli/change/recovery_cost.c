@@ -1,0 +1,102 @@
+/* recovery_cost.c -- Says whom the revocation of the removed nodes' issuers
+ * cuts off.  The log lacks what those nodes issued after it ends. */
+#include <string.h>
+
+#include "base/text.h"
+#include "ca/model/descent.h"
+#include "cli/change/recovery.h"
+#include "cli/term/look.h"
+#include "cli/term/output.h"
+
+struct cost {
+	uint64_t certificates;
+	json_t *holders;
+};
+
+static bool has_lost_issuer(const struct recovery *r, struct span key_ids)
+{
+	for (size_t i = 0; i < r->view->issuers_n; i++) {
+		const struct ca_issuer *is = &r->view->issuers[i];
+
+		if (recovery_loses(r, is) && is->state != CA_ISSUER_REVOKED &&
+		    descent_has(key_ids, is->key_id))
+			return true;
+	}
+	return false;
+}
+
+static void add(struct cost *c, const json_t *row)
+{
+	c->certificates += output_number(row, "certificates");
+	(void)json_object_update(c->holders, json_object_get(row, "workloads"));
+}
+
+static void count(
+    const struct recovery *r, struct cost *all, struct cost *descendants)
+{
+	uint8_t ids[(1 + DESCENT_MAX) * CA_KEY_ID_LEN];
+	const struct ca_issuer *own;
+	const char *hex;
+	json_t *row;
+
+	json_object_foreach(r->certified, hex, row)
+	{
+		size_t len = strlen(hex) / 2;
+
+		if (len < CA_KEY_ID_LEN || len > sizeof(ids) ||
+		    hex_decode(ids, len, hex, NULL) != E_OK ||
+		    !has_lost_issuer(r, span_of(ids, len)) ||
+		    ((own = ca_view_issuer(r->view, ids)) != NULL &&
+			own->state == CA_ISSUER_REVOKED))
+			continue;
+		add(all, row);
+		if (!has_lost_issuer(r, span_of(ids, CA_KEY_ID_LEN)))
+			add(descendants, row);
+	}
+}
+
+static void print_holders(FILE *f, json_t *holders)
+{
+	struct buf names = {0};
+	const char *id;
+	json_t *value;
+
+	json_object_foreach(holders, id, value)
+	{
+		json_t *name = json_string(id);
+
+		buf_add_str(&names, names.len > 0 ? ", " : "");
+		look_add(&names, name, AS_NAME);
+		json_decref(name);
+	}
+	(void)fprintf(f, "%.*s.\n", SPAN_ARG(names));
+	buf_free(&names);
+}
+
+void recovery_print_revoked(FILE *f, const struct recovery *r)
+{
+	struct cost all = {.holders = json_object()};
+	struct cost descendants = {.holders = json_object()};
+
+	count(r, &all, &descendants);
+	(void)fputs(
+	    "The removed nodes' issuers are revoked: proxies will refuse "
+	    "all their certificates, so restart the workloads that have one.\n",
+	    f);
+	if (json_object_size(all.holders) > 0) {
+		(void)fprintf(f,
+		    "At least %llu valid certificate%s would stop working, "
+		    "among them those of ",
+		    (unsigned long long)all.certificates,
+		    all.certificates == 1 ? "" : "s");
+		print_holders(f, all.holders);
+	}
+	if (json_object_size(descendants.holders) > 0) {
+		(void)fputs("Their renewals by other issuers would be revoked "
+			    "too. At least these holders must enroll again: ",
+		    f);
+		print_holders(f, descendants.holders);
+	}
+	json_decref(all.holders);
+	json_decref(descendants.holders);
+}
