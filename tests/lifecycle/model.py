@@ -13,7 +13,7 @@ LONG_TTL_S = 398 * DAY
 WINDOW_S = 48 * HOUR
 # docs/how-to/upgrade.md: the highest feature level of each release, and of any later build.
 LEVELS = {"1.0.0": 6, "1.1.0": 7, "1.2.0": 8, "1.3.0": 9}
-NEWEST_LEVEL = 9
+NEWEST_LEVEL = 10
 BEFORE_1_2 = ("1.0.0", "1.1.0")
 
 
