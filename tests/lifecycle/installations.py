@@ -95,18 +95,40 @@ class DataDirectories:
         commands.change(self.w, *command, *self.at(node))
         self.start(node)
 
-    def restore(self, node):
-        """docs/runbooks/lost-volume.md.  The node is stopped, and its HSM is not lost."""
+    def restore(self, node, refusal=None):
+        """docs/runbooks/lost-volume.md.  The node is stopped, and its HSM is not lost.
+
+        After a `refusal` the result is None, and the node has its volume as before."""
         key, config = self.seal_key(node), self.file(node, "/node.yaml").read_text()
         in_hsm = re.findall(r'(?m)^issuer_key: "(pkcs11:.*)"', config)
         words = as_options([*SETTINGS, *(f"issuer_key={uri}" for uri in in_hsm)])
         words += ["--seal-key", key] * bool(key)
         self.w.note(f"{node.name} loses its volume")
-        shutil.rmtree(self.file(node, ""))
+        volume, gone = self.file(node, ""), self.file(node, f".lost-{len(self.w.transcript)}")
+        volume.rename(gone)
         if in_hsm:
             hsm.bring_back(self.w, self.data(node))
-        commands.change(self.w, "member", "restore", node.name, *self.at(node), *words)
-        self.start(node)
+        words = ["member", "restore", node.name, *self.at(node), *words]
+        if result := commands.change(self.w, *words, refusal=refusal):
+            shutil.rmtree(gone)
+            self.start(node)
+        else:
+            gone.rename(volume)
+        return result
+
+    def copy_volume(self, node):
+        """The node is stopped."""
+        self.w.note(f"the volume of {node.name} is copied")
+        shutil.rmtree(self.file(node, ".copy"), ignore_errors=True)
+        self.w.tool("cp", "-a", "--sparse=always", self.file(node, ""), self.file(node, ".copy"))
+
+    def swap_volume(self, node):
+        """The node is stopped."""
+        self.w.note(f"the volume of {node.name} and its copy change places")
+        volume, copy, spare = (self.file(node, suffix) for suffix in ("", ".copy", ".spare"))
+        volume.rename(spare)
+        copy.rename(volume)
+        spare.rename(copy)
 
     def skip(self, index, first, others):
         """docs/runbooks/poison-entry.md.  All nodes are stopped."""

@@ -42,8 +42,10 @@ class Node:
     window_s: int = 0  # the offline window when it was last part of a quorum
     behind: bool = False  # a quorum went on without it
     ahead: bool = False  # a recovery may have left out the end of its log
+    missed_lift: bool = False  # of a suspension, which it may still enforce
     starts: int = 0
     cut_in_start: int = 0  # the last of its starts during which a link was cut
+    clock_is_wrong: bool = False
     clock_stepped_offline: bool = False  # while it ran a release before 1.2.0
 
     @property
@@ -111,8 +113,10 @@ class Certificate:
     perhaps_by: list = field(default_factory=list)  # the manual allows either outcome
     ahead_s: float = 0  # by how much its node's clock was ahead
     cut_off: bool = False  # an operator accepted that, with --force
-    refused_by: set = field(default_factory=set)  # nodes that have published its revocation
-    refused_by_log: set = field(default_factory=set)  # those of them that had a quorum then
+    unrecorded: bool = False  # its only record was in the journal of a volume that is lost
+    # For each node whose CRLs have refused it, whether it was "listed" or the CRL was "void".
+    refused_by: dict = field(default_factory=dict)
+    refused_by_log: set = field(default_factory=set)  # nodes that listed it and had a quorum
 
     @property
     def leaf(self):
@@ -121,6 +125,14 @@ class Certificate:
     @property
     def long_lived(self):
         return self.profile == "long"
+
+    @property
+    def in_journal(self):
+        return not self.logged and not self.unrecorded
+
+    def signed_in(self, cluster):
+        """By an issuer of one of that cluster's nodes, as opposed to a shared issuer."""
+        return self.node.name == cluster and not self.long_lived
 
     def lineage(self):
         """Itself and the certificates that it renews."""
@@ -141,9 +153,22 @@ class Revocation:
     logged: bool = False
     time: float = 0
     journaled: bool = False  # there was no quorum at that time
-    below_level_8: bool = False
+    level: int = 0  # the feature level at that time
+    under_wrong_clock: bool = False  # of some node
     reached: set = field(default_factory=set)  # offline nodes that sign and take CRLs for it
     lifts: list = field(default_factory=list)  # that name its block
+
+    @property
+    def below_level_8(self):
+        return self.level < 8
+
+    def reaches(self, c):
+        """It covers the certificate, or one that was presented to obtain it."""
+        return any(map(self.covers, c.lineage()))
+
+    def taints(self, c):
+        """It reaches the certificate through a renewal by an issuer that it does not cover."""
+        return any(self.reaches(x) and not self.covers(x) for x in c.lineage())
 
     def lifted_at(self):
         return {node for lift in self.lifts for node in lift.held_by}
@@ -202,6 +227,8 @@ class Model:
         self.federation = None
         self.can_federate = None  # whether the build under test can; None until a node starts
         self.certificates, self.revocations, self.lifts = [], [], []
+        self.suspension = None  # the Revocation of the one that stands; it covers what it voids
+        self.has_suspended = False
         self.deny_rules = set()  # of every block so far
 
     def now(self):
@@ -251,13 +278,27 @@ class Model:
     def remove(self, node):
         self.nodes.remove(node)
         self.removed.append(node)
-        for r in [r for r in self.revocations if not r.logged and r.held_by <= set(self.removed)]:
+        self.lose_journals(set(self.removed))
+
+    def lose_volume(self, node):
+        """docs/runbooks/lost-volume.md: the command says that what only this node knew is lost."""
+        self.restore_time = self.now()
+        self.lose_journals({node, *self.removed})
+        for r in self.revocations + self.lifts:
+            r.held_by -= set() if r.logged else {node}
+        for c in self.certificates:
+            c.unrecorded |= c.node is node and not c.logged
+            if not c.refused_by.keys() & set(self.nodes) - {node}:
+                c.refused_by.pop(node, None)
+
+    def lose_journals(self, nodes):
+        for r in [r for r in self.revocations if not r.logged and r.held_by <= nodes]:
             self.revocations.remove(r)  # it was only in journals that nobody will merge
             for c in self.certificates:
                 if r in c.covered_by and c.node in r.held_by:  # its CRL may have been carried
                     c.perhaps_by.append(r)
                 c.covered_by = [other for other in c.covered_by if other is not r]
-        for lift in [x for x in self.lifts if not x.logged and x.held_by <= set(self.removed)]:
+        for lift in [x for x in self.lifts if not x.logged and x.held_by <= nodes]:
             self.lose(lift)
 
     def lose(self, lift):
@@ -279,12 +320,13 @@ class Model:
             n.away_since = None if n in quorum else n.away_since or self.now()
             n.window_s = self.window_s if n in quorum else n.window_s
             n.behind = n not in quorum and (n.behind or bool(quorum))
+            n.missed_lift &= n not in quorum
             n.cut_in_start = n.starts if any(x.cut for x in self.nodes) else n.cut_in_start
-        for r in self.revocations + self.lifts:
+        for r in filter(None, [*self.revocations, *self.lifts, self.suspension]):
             r.logged = r.logged or bool(r.held_by & quorum)
             r.held_by |= quorum if r.logged else set()
         for c in self.certificates:
-            if not c.logged and c.node in quorum:
+            if c.in_journal and c.node in quorum:
                 c.logged, self.merge_time = True, self.now()
 
     # ---- Certificates and revocations
@@ -330,14 +372,20 @@ class Model:
         inherited = c.parent.covered_by + c.parent.perhaps_by if c.parent else []
         c.covered_by += [r for r in inherited if r.kind == "serial"]
         c.perhaps_by = inherited + [r for r in self.revocations if self.merge_may_revoke(r, c)]
+        c.perhaps_by += [r for r in self.endings() if r.taints(c)]
         self.certificates.append(c)
         return c
 
-    def revoke(self, r):
+    def receive(self, r):
         r.time, r.journaled = self.now(), not r.held_by & set(self.quorum())
-        r.below_level_8 = self.level < 8
+        r.level, r.under_wrong_clock = self.level, any(n.clock_is_wrong for n in self.nodes)
         if r.journaled and self.level >= 8:
             r.reached = {n for n in r.held_by if not n.behind}
+        for c in self.certificates if r.kind in ("issuer", "suspension") else ():
+            c.perhaps_by += [r] * r.taints(c)  # S2 says when they must be refused
+
+    def revoke(self, r):
+        self.receive(r)
         self.revocations.append(r)
         self.deny_rules |= {r.deny_rule} - {None}
         for c in self.certificates:
@@ -345,9 +393,21 @@ class Model:
                 (c.perhaps_by if dated_later(c, r) else c.covered_by).append(r)
         self.replicate()
 
+    def forget(self, r):
+        """The log has lost it."""
+        self.revocations.remove(r)
+        for c in (c for c in self.certificates if r in c.covered_by):
+            c.covered_by.remove(r)
+            c.refused_by = c.refused_by if c.covered_by else {}
+
     def knows(self, node, c):
         """Whether a node without a quorum is sure to have the certificate's record."""
-        return c.node is node or (not c.offline and c.time < node.away_since)
+        own = c.node is node and not c.unrecorded
+        return own or (not c.offline and c.time < node.away_since)
+
+    def can_trace(self, node, c):
+        """Whether the node is sure to have the records of the certificate and its ancestors."""
+        return all(x.logged if node in self.quorum() else self.knows(node, x) for x in c.lineage())
 
     def lift(self, lift):
         lift.time = self.now()
@@ -366,7 +426,7 @@ class Model:
     def listed_offline(self, c, node):
         """Its issuer's node and this one were both given a revocation of it without a quorum."""
         signer = node if c.long_lived else c.node
-        return not signer.witness and any(
+        return not (signer.witness or c.unrecorded) and any(
             {signer, node} <= r.reached and c.time <= r.time for r in c.covered_by
         )
 
@@ -376,7 +436,7 @@ class Model:
             return None
         if c.subordinate in self.corporate_revoked:
             return True if c.root.anchor == "corporate" and c.subordinate.listed else None
-        if node in c.refused_by or self.listed_offline(c, node):
+        if c.refused_by.get(node) == "listed" or self.listed_offline(c, node):
             return True
         for r in c.covered_by if node in self.quorum() else ():
             if r.logged and (r.kind == "issuer" or self.can_publish(c)):
@@ -391,6 +451,42 @@ class Model:
 
     def issuance_stopped(self):
         return self.root.anchor == "corporate" and self.root.subordinate in self.corporate_revoked
+
+    # ---- Issuers that are revoked or suspended
+
+    def endings(self):
+        revoked = [r for r in self.revocations if r.kind == "issuer"]
+        return revoked + [self.suspension] * bool(self.suspension)
+
+    def suspend(self, s):
+        self.receive(s)
+        self.suspension, self.has_suspended = s, True
+        self.replicate()
+
+    def is_suspended(self, node):
+        return bool(self.suspension) and self.suspension.words[1] == node.name
+
+    def voids(self, c, node):
+        """Whether the node gives its proxies a void CRL for the certificate's issuer; None allows
+        either.  ADR 109: it does not for its own cluster."""
+        s = self.suspension
+        if s and s.covers(c) and not node.witness and not self.is_suspended(node):
+            return node in s.held_by or None
+        return None if node.missed_lift else False
+
+    def lift_suspension(self, warned):
+        """It says that the node's certificates pass again: the revoked ones only if it `warned`."""
+        for c in filter(self.suspension.covers, self.certificates):
+            if warned or not any(r.logged for r in c.covered_by):
+                c.refused_by = {n: how for n, how in c.refused_by.items() if how == "listed"}
+        for node in self.suspension.held_by - set(self.quorum()):
+            node.missed_lift = True
+        self.suspension = None
+
+    def bars_renewal(self, r, c, node):
+        """Whether the node must refuse to renew a certificate, because of that ending."""
+        informed = node in r.held_by and not (r is self.suspension and self.is_suspended(node))
+        return informed and (r.covers(c) or (r.taints(c) and self.can_trace(node, c)))
 
     # ---- Operators and roots
 

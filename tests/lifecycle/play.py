@@ -23,6 +23,7 @@ class Outcome:
 
 def take(w, step):
     w.steps.append(step)
+    w.outputs.clear()
     w.transcript.append(f"{len(w.steps)}. {step}")
     began = time.monotonic()
     PROCEDURES[step.name].run(w, **step.inputs)

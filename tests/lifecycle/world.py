@@ -62,6 +62,8 @@ class World:
         self.folder = Path(tempfile.mkdtemp(prefix="quorate-lifecycle-", dir=SCRATCH))
         self.model = Model(config, options.level_max)
         self.transcript = []
+        self.outputs = []  # (command, Result) of this step's commands
+        self.previews = []  # that are still to be judged
         self.steps = []  # so far, the current one included
         self.found = []  # (Violation, its known.Failure or None, number of the step)
         self.excused = set()
@@ -150,6 +152,7 @@ class World:
 
     def quorate(self, *words):
         result = self.ask(*words)
+        self.outputs.append((words[0], result))
         self.changes += words[0] not in ("revoke", "audit", "sign", "log")
         self.transcript.append("    quorate " + shlex.join(str(word) for word in words))
         if result.status != 0:

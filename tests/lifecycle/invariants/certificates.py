@@ -50,7 +50,9 @@ def supported(w, c, said):
 
 def verdicts(w, node, certificates):
     """{certificate: {verifier: "" or why it refuses}}"""
-    roots, crls = w.installation.published(node)
+    with_void_crls = w.model.has_suspended and not node.witness
+    read = w.installation.sent_to_proxies if with_void_crls else w.installation.published
+    roots, crls = read(node)
     mesh = [c for c in certificates if not c.long_lived]
     trust = Trust(roots, crls)
     said = w.verifiers.verdicts(trust, [c.chain for c in mesh])
@@ -69,21 +71,21 @@ def verifies_now(w, c):
 
 def verdicts_agree(w):
     model = w.model
-    live = [c for c in model.live() if not {("L1", c), ("L2", c), ("L5", c)} & w.excused]
+    rules = ("L1", "L2", "L5", "S1")
+    live = [c for c in model.live() if not {(rule, c) for rule in rules} & w.excused]
     for node in model.running():
         for c, said in verdicts(w, node, live).items():
             refused, where = model.refused(c, node), f"with what {node.name} publishes"
             accepts = [verifier for verifier, why in said.items() if "revoked" not in why]
-            if refused is False and refusals(said):
+            voided = model.voids(c, node)
+            if refused is False and voided is False and refusals(said):
                 yield Violation("L1", f"{c.name} is refused {where}: {refusals(said)}", c)
-            elif refused and not all(said.values()):
-                kinds = [r.kind for r in c.covered_by]
+            elif (refused or voided) and not all(said.values()) and node not in c.refused_by:
+                kinds = [r.kind for r in c.covered_by] + ["suspension"] * bool(voided)
                 kinds += ["corporate"] * (c.subordinate in model.corporate_revoked)
                 yield Violation("L2", f"{c.name}, revoked by {kinds}, passes {accepts} {where}", c)
-            elif c.covered_by and not accepts:
-                c.refused_by.add(node)
-                if node in model.quorum() and model.can_publish(c):
-                    c.refused_by_log.add(node)
+            elif c.covered_by and not accepts and node in model.quorum() and model.can_publish(c):
+                c.refused_by_log.add(node)
 
 
 def told_to_renew(w):

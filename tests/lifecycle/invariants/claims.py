@@ -45,7 +45,7 @@ def of_revocation(w, r, result):
 def check_issues(w, node, workload, claim):
     """The node has one attempt to issue, unless it refuses for another reason than a block."""
     m = w.model
-    if m.issuance_stopped():
+    if m.issuance_stopped() or node.clock_is_wrong:
         return
     try:
         c = clients.obtain(w, "istio", node, workload=workload)

@@ -7,11 +7,11 @@ from .certificates import refusals, verdicts
 
 def faults_between(w, earlier, later):
     if earlier["number"] == later["number"] and earlier != later:
-        yield f"CRL {later['number']} has two contents"
+        yield f"CRL {later['number']} has two contents", None
     dropped = set(earlier["serials"]) - set(later["serials"])
     for c in w.model.live() if dropped else ():
-        if c.leaf.serial in dropped:
-            yield f"{c.name} is on CRL {earlier['number']}, and not on CRL {later['number']}"
+        if c.leaf.serial in dropped and ("S1", c) not in w.excused:
+            yield f"{c.name} is on CRL {earlier['number']}, and not on CRL {later['number']}", c
 
 
 def crls_only_grow(w):
@@ -25,8 +25,8 @@ def crls_only_grow(w):
             if (had := seen.get(node, crl)["number"]) > crl["number"]:
                 yield Violation("R2", f"{node.name} goes from CRL {had} back to {crl['number']}")
             for other in seen.values():
-                for fault in faults_between(w, *sorted([other, crl], key=lambda x: x["number"])):
-                    yield Violation("R2", f"at {node.name}, {fault}")
+                for fault, c in faults_between(w, *sorted([other, crl], key=lambda x: x["number"])):
+                    yield Violation("R2", f"at {node.name}, {fault}", c)
             seen[node] = crl
 
 
@@ -38,7 +38,7 @@ def later_lifts(m, node, r):
 
 def needing_rule(m, node, r):
     """The certificates that R4 is about.  ADR 105 narrows it for a lift without a quorum."""
-    covered = [c for c in m.live() if r in c.covered_by]
+    covered = [c for c in m.live() if r in c.covered_by and not c.unrecorded]
     for lift in later_lifts(m, node, r):
         known = [] if lift.forced else lift.journaled_at.get(node, covered)
         covered = [c for c in covered if c in known]

@@ -24,6 +24,8 @@ def expected_alarms(model):
         yield r"no CRL lists .* its node was removed"
     if model.level < 8:
         yield r"bundle endpoint: .*level"
+    if model.suspension:
+        yield r"suspended"
     if model.independent:
         yield r"unacknowledged action"
 
@@ -120,6 +122,11 @@ def reasons_to_refuse(model, node, workload=None, parent=None, **_):
         # A node leaves a revoked issuer out of the CAs with which it verifies clients.
         unknown = "|unable to get local issuer" * any(r.kind == "issuer" for r in parent.covered_by)
         yield "revoked" + unknown, any(r.logged and node in r.held_by for r in parent.covered_by)
+    s = model.suspension
+    if parent and (node.missed_lift or (s and s.reaches(parent))):
+        yield "suspended", bool(s) and s.covers(parent) and model.bars_renewal(s, parent, node)
+    if parent and not model.can_trace(node, parent):
+        yield "is not in this node's log", False
 
 
 def serves(w, protocol, node, **what):

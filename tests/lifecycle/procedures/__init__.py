@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from ..factors import FACTORS
 from . import (
+    clock,
     corporate,
     domain_file,
     federation,
@@ -40,6 +41,8 @@ class Procedure:
     def choices(self, model):
         if not self.fits(model.config) or bool(model.nodes) == (self.name == "init"):
             return None
+        if model.suspension and self.name not in WHILE_SUSPENDED:
+            return None
         inputs = self.inputs(model)
         inputs = {} if inputs is True else inputs if isinstance(inputs, dict) else None
         return inputs if inputs is not None and all(inputs.values()) else None
@@ -52,6 +55,13 @@ FILES = {"keys": ["files"]}
 DATA = {"installation": ["data"]}
 CHART = {"installation": ["chart"]}
 SHARED = DATA | LONG_LIVED
+# docs/runbooks/compromised-node.md: nodes, keys and policy stay as they are during the incident.
+WHILE_SUSPENDED = {
+    *("lift-suspension", "make-final", "revoke-serial", "revoke-journaled", "revoke-workload"),
+    *("revoke-pod", "revoke-machine", "revoke-selection", "block", "lift"),
+    *("renew-workload", "renew-est", "issue-workloads", "issue-est", "issue-acme"),
+    *("restart", "restart-all", "stop-node", "start-node", "cut-links", "heal-links", "pass-time"),
+}
 
 TABLE = [
     Procedure("init", 1, start.init, start.can_init),
@@ -60,6 +70,7 @@ TABLE = [
     Procedure("remove-node", 1, members.remove, members.can_remove),
     Procedure("replace-node", 1, members.replace, members.can_remove),
     Procedure("restore-node", 2, lost_volume.restore, lost_volume.can_restore),
+    Procedure("roll-back-volume", 2, lost_volume.roll_back, lost_volume.can_roll_back, DATA),
     Procedure("change-address", 1, members.change_address, members.can_change_address),
     Procedure("add-operator", 1, operators.add, operators.can_add),
     Procedure("remove-operator", 1, operators.remove, operators.can_remove),
@@ -99,8 +110,10 @@ TABLE = [
     Procedure("revoke-selection", 2, revocation.by_selection, revocation.can_select),
     Procedure("block", 2, revocation.block, revocation.can_block),
     Procedure("lift", 5, revocation.lift, revocation.can_lift),
-    Procedure("revoke-issuer", 1, revocation.of_issuer, revocation.can_revoke_issuer),
-    Procedure("suspend-issuers", 2, suspension.suspend, suspension.can_suspend),
+    Procedure("revoke-issuer", 2, revocation.of_issuer, revocation.can_revoke_issuer),
+    Procedure("suspend-issuers", 4, suspension.suspend, suspension.can_suspend),
+    Procedure("lift-suspension", 9, suspension.lift, suspension.can_lift),
+    Procedure("make-final", 3, suspension.make_final, suspension.can_make_final),
     # Recovery.  With the chart, the manual has no recover-alone or log-skip for a node of 1.0.0.
     Procedure("back-up", 1, recovery.back_up, recovery.can_back_up),
     Procedure("restore", 1, recovery.restore, recovery.can_restore),
@@ -117,7 +130,7 @@ TABLE = [
     Procedure("finalize", 12, upgrade.finalize, upgrade.can_finalize, UPGRADED),
     # Clients
     Procedure("issue-workloads", 2, issuance.workloads, issuance.can_serve_workloads),
-    Procedure("renew-workload", 3, issuance.renew("istio"), issuance.can_renew("istio")),
+    Procedure("renew-workload", 6, issuance.renew("istio"), issuance.can_renew("istio")),
     Procedure("issue-vault", 1, issuance.enroll("vault"), issuance.can_enroll),
     Procedure("issue-ejbca", 1, issuance.enroll("ejbca"), issuance.can_enroll),
     Procedure("issue-acme", 2, issuance.enroll("acme"), issuance.can_enroll),
@@ -135,6 +148,7 @@ TABLE = [
     Procedure("fill-disk", 1, full_disk.fill, full_disk.can_fill),
     Procedure("pass-time", 3, weather.pass_time, weather.can_pass_time),
     Procedure("step-clock", 1, weather.step_clock, weather.can_step_clock),
+    Procedure("restart-behind", 3, clock.restart_behind, clock.can_restart_behind),
 ]
 
 PROCEDURES = {p.name: p for p in TABLE}

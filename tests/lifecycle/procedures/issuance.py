@@ -19,6 +19,11 @@ def workloads(w, node):
         w.eventually(serves, "command", w.model.node(node), workload=workload)
 
 
+def pods_start(w, node):
+    for workload in WORKLOADS:
+        w.eventually(serves, "istio", node, workload=workload)
+
+
 def can_enroll(m):
     profiles = ["web", "long", "long"] if m.long_lived and m.whole() else ["web"]
     return {"node": serving(m, quorum=True), "profile": profiles}
@@ -39,7 +44,7 @@ def renewable(m, kind):
         if ("istio" if c.workload else c.protocol) == kind
         and c.lineage()[-1].time > m.now() - 23 * HOUR
         and (m.whole() or not c.long_lived)
-        and (c.logged or c.node in m.running())
+        and (c.logged or (c.in_journal and c.node in m.running()))
         and not c.cut_off
         and c.subordinate not in m.corporate_revoked
     ][:8]
@@ -48,21 +53,22 @@ def renewable(m, kind):
 def can_renew(kind):
     def inputs(m):
         newest = [str(i) for i in range(len(renewable(m, kind)))]
-        return {"node": serving(m, quorum=kind == "est"), "newest": newest}
+        nodes = serving(m, quorum=kind == "est")
+        return {"node": nodes, "newest": newest, "times": ["1", "2", "3", "4"]}
 
     return inputs
 
 
 def renew(kind):
-    def run(w, node, newest):
+    def run(w, node, newest, times):
+        """Each renewal presents the one before it, at the next node."""
         m = w.model
-        parent, at = renewable(m, kind)[int(newest)], m.node(node)
-        # Across a partition, only the node that issued the parent is sure to know it.
-        if not parent.logged or (at.behind and parent.time > at.away_since):
-            at = parent.node if parent.node in m.running() else at
-        if m.serves(at) and (kind == "istio" or at in m.quorum()):
+        parent, names = renewable(m, kind)[int(newest)], serving(m, quorum=kind == "est")
+        for i in range(int(times)):
+            at = m.node(names[(names.index(node) + i) % len(names)])
             what = {"parent": parent, "workload": parent.workload, "profile": parent.profile}
             w.eventually(serves, kind, at, **what)
+            parent = m.certificates[-1] if m.certificates[-1].parent is parent else parent
 
     return run
 

@@ -4,6 +4,7 @@ from .. import clients, hsm
 from ..commands import ROOT_KEY, catch_up, change, do
 from ..corporation import TEMPLATES, Corporation
 from ..invariants import check_all
+from ..invariants.previews import Preview
 from ..model import HOUR, LONG_TTL_S, TTL_MAX_S, Root
 from ..violation import Violation
 from . import corporate, issuance, revocation, weather
@@ -122,9 +123,11 @@ def take_step(w, step, how):
         weather.advance(w, wait_s(m, step) + HOUR)
         check_all(w)
     if m.level >= 9:  # earlier releases have no dry run
-        planned = do(w, "root", "rotate", "--dry-run", "-o", "json").json()["step"]
-        if planned != step:
-            raise Violation("L7", f"the dry run before step {step} names step {planned}")
+        planned = do(w, "root", "rotate", "--dry-run", "-o", "json").json()
+        if planned["step"] != step:
+            raise Violation("L7", f"the dry run before step {step} names step {planned['step']}")
+        if step == 3 and how == "force":  # a node without a quorum may have sent the former chain
+            Preview(w, lambda c: c.root is not m.root or c.offline).dry_run("root rotate", planned)
     last_used = [c.time for c in m.certificates if step == 3 and c.root is m.last_root]
     due = max(m.rotation_time + wait_s(m, step), max([m.merge_time, *last_used]) + TTL_MAX_S)
     early = how == "at-once" and m.now() < due + HOUR

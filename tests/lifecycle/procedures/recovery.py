@@ -6,6 +6,7 @@ import shutil
 from .. import clients
 from ..commands import ROOT_KEY, catch_up, change, do, recovery
 from ..invariants import check_all
+from ..invariants.previews import Preview
 from ..model import DAY, WORKLOADS, Node
 from ..violation import Violation
 from . import corporate, members, revocation, weather
@@ -150,6 +151,7 @@ def can_recover_alone(m):
 def recover_alone(w, node, issuers):
     m, survivor = w.model, w.model.node(node)
     lost = [n for n in m.nodes if n is not survivor]
+    preview = Preview(w, lambda c: any(x.node in lost for x in c.lineage()))
     lose_all_but(w, survivor)
     words = ["recover", "--alone", *w.installation.at(survivor), "--yes"]
     if m.recovery_cluster not in (None, node):
@@ -163,6 +165,7 @@ def recover_alone(w, node, issuers):
     recovery(w, *words, *revoking)
     go_on_with(w, survivor)
     if revoking:
+        preview.sentence("the dry run of `recover`", dry_run.text)
         revocation.issuers_are_revoked(w, "lost", lambda c: c.node in lost and not c.long_lived)
 
 
@@ -225,14 +228,14 @@ def skip_entry(w):
 
 def unmerged(m):
     """Nodes that have a journal, and that are removed or can be."""
-    nodes = dict.fromkeys(c.node for c in m.live() if not c.logged)
+    nodes = dict.fromkeys(c.node for c in m.live() if c.in_journal)
     removable = (members.can_remove(m) or {}).get("node", [])
     return {n.name: n for n in nodes if n in m.removed or n.name in removable}
 
 
 def journal_is_logged(m, node):
     for c in m.certificates:
-        if c.node is node and not c.logged:
+        if c.node is node and c.in_journal:
             c.logged, m.merge_time = True, m.now()
             # Level 7 keeps no lifted block or selection for a removed node.
             unsure = [r for r in c.covered_by if r.below_level_8 and node in m.removed]

@@ -5,6 +5,7 @@ import re
 from .. import clients
 from ..commands import ROOT_KEY, change, do, in_effect, signers, supports
 from ..invariants import check_all, claims, enforcement
+from ..invariants.previews import Preview
 from ..model import HOUR, TRUST_DOMAIN, WORKLOADS, Lift, Revocation
 from ..violation import Violation
 from . import issuance
@@ -45,10 +46,15 @@ def revoke(w, r, by, wait, missed_by, options=(), known_to=None):
         w.installation.stop(absent, "kill")
     late = [c for c in m.live() if r.covers(c) and c.logged and not m.can_publish(c)]
     repeats = any(other.words == r.words for other in blocks(m))
+    preview = Preview(w, r.covers)
+    if r.kind in ("selection", "block") and not w.runs_before_1_2():
+        preview.dry_run("revoke", do(w, *words, "--dry-run", "-o", "json").json())
     result = change(
         w, *words, *waits, by=operator, submit=waits if supports(w, "submit", "--wait") else [],
         allow=(0, 1, 4) if m.removed else (0, 4), repeats=repeats,
     )  # fmt: skip
+    if not w.runs_before_1_2():
+        preview.review("revoke")
     if result.status == 1 and not re.search("issuer revoke|[Rr]evoke the issuer", result.text):
         raise Violation("L7", f"`quorate revoke` fails: {result.text}")
     if result.status == 1 and not any(c.node in m.removed for c in late):
@@ -82,7 +88,7 @@ def by_serial(w, newest, **how):
 def journaled(m):
     """Certificates that only their offline node knows."""
     serving = [c for c in reversed(m.live()) if c.node in takers(m) and c.node not in m.quorum()]
-    return [c for c in serving if not c.logged and not c.covered_by][:4]
+    return [c for c in serving if c.in_journal and not c.covered_by][:4]
 
 
 def can_name_journaled(m):
@@ -186,6 +192,28 @@ def by_selection(w, newest, what, since, **how):
     revoke(w, Revocation("selection", words, covers), **how)
 
 
+def can_react(m):
+    """The ways of `react`."""
+    return ["serial", "selection"] + ["workload", "workload"] * (len(blocks(m)) < MOST_BLOCKS)
+
+
+def react(w, how, node, wait="no"):
+    """In the middle of another procedure, a pod that the node has certified is found stolen."""
+    m, usual = w.model, {"by": "admin", "wait": wait, "missed_by": "none"}
+    own = [c for c in journaled(m) + recent(m) if c.node is node and c.workload]
+    if not own:
+        return
+    if how == "workload":
+        by_workload(w, WORKLOADS.index(own[0].workload), **usual)
+    elif how == "selection":
+        words, has = scope(WORKLOADS.index(own[0].workload), "namespace")
+        revoke(w, Revocation(how, words, lambda c: c.workload and has(c.workload)), **usual)
+    elif own[0].logged:
+        by_serial(w, recent(m).index(own[0]), **usual)
+    else:
+        by_journaled_serial(w, journaled(m).index(own[0]), **usual)
+
+
 def standing(m):
     """The blocks that some node enforces, and can take a lift of."""
     return [r for r in m.revocations if any(m.blocks_at(r, n) for n in takers(m))]
@@ -227,19 +255,15 @@ def lift(w, block, server, missed_by, force):
         w.installation.start(absent)
 
 
-def preview_issuer(w, key_id):
-    """The dry run counts every valid certificate that the issuer's revocation will end."""
-    if "--dry-run" not in w.ask("issuer", "revoke", "--help").out:
-        return
-    said = do(w, "issuer", "revoke", key_id, "--dry-run", "-o", "json").json()["certificates"]
-    valid = [c for c in recent(w.model) if c.leaf.issuer == key_id]
-    if said < len(valid):
-        w.record(Violation("L11", f"the dry run counts {said} of {len(valid)} certificates"))
-
-
 def revoke_issuer(w, key_id):
-    preview_issuer(w, key_id)
-    change(w, "issuer", "revoke", key_id, "--reason", "superseded", *ROOT_KEY)
+    words = ["issuer", "revoke", key_id]
+    preview = Preview(w, lambda c: any(x.leaf.issuer == key_id for x in c.lineage()))
+    has_previews = "--dry-run" in w.ask("issuer", "revoke", "--help").out
+    if has_previews:
+        preview.dry_run("issuer revoke", do(w, *words, "--dry-run", "-o", "json").json())
+    change(w, *words, "--reason", "superseded", *ROOT_KEY)
+    if has_previews:
+        preview.review("issuer revoke")
     issuers_are_revoked(w, key_id, lambda c: c.leaf.issuer == key_id)
 
 
