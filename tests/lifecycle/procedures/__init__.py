@@ -69,8 +69,8 @@ TABLE = [
     Procedure("admit-node", 2, members.admit, members.can_admit),
     Procedure("remove-node", 1, members.remove, members.can_remove),
     Procedure("replace-node", 1, members.replace, members.can_remove),
-    Procedure("restore-node", 2, lost_volume.restore, lost_volume.can_restore),
-    Procedure("roll-back-volume", 2, lost_volume.roll_back, lost_volume.can_roll_back, DATA),
+    Procedure("restore-node", 4, lost_volume.restore, lost_volume.can_restore),
+    Procedure("roll-back-volume", 4, lost_volume.roll_back, lost_volume.can_roll_back, DATA),
     Procedure("change-address", 1, members.change_address, members.can_change_address),
     Procedure("add-operator", 1, operators.add, operators.can_add),
     Procedure("remove-operator", 1, operators.remove, operators.can_remove),
@@ -148,7 +148,7 @@ TABLE = [
     Procedure("fill-disk", 1, full_disk.fill, full_disk.can_fill),
     Procedure("pass-time", 3, weather.pass_time, weather.can_pass_time),
     Procedure("step-clock", 1, weather.step_clock, weather.can_step_clock),
-    Procedure("restart-behind", 3, clock.restart_behind, clock.can_restart_behind),
+    Procedure("restart-behind", 6, clock.restart_behind, clock.can_restart_behind),
 ]
 
 PROCEDURES = {p.name: p for p in TABLE}
