@@ -95,7 +95,7 @@ class DataDirectories:
         commands.change(self.w, *command, *self.at(node))
         self.start(node)
 
-    def restore(self, node, refusal=None):
+    def restore(self, node, *options, refusal=None):
         """docs/runbooks/lost-volume.md.  The node is stopped, and its HSM is not lost.
 
         After a `refusal` the result is None, and the node has its volume as before."""
@@ -108,7 +108,7 @@ class DataDirectories:
         volume.rename(gone)
         if in_hsm:
             hsm.bring_back(self.w, self.data(node))
-        words = ["member", "restore", node.name, *self.at(node), *words]
+        words = ["member", "restore", node.name, *self.at(node), *words, *options]
         if result := commands.change(self.w, *words, refusal=refusal):
             shutil.rmtree(gone)
             self.start(node)

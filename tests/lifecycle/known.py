@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from .model import BEFORE_1_2, LEVELS
+from .model import BEFORE_1_2
 
 
 @dataclass(frozen=True)
@@ -44,75 +44,16 @@ def window_was_set(w, to):
     return any(s.name == "set-window" and s.inputs["window"] == to for s in w.steps)
 
 
-def is_unreleased(w):
-    """A fault that is still to be fixed is not excused in a release that --programs names."""
-    return w.model.level_max > max(LEVELS.values())
+def restored_at_level_9(w):
+    names = [s.name for s in w.steps] + ["finalize"]
+    return w.config["origin"] == "1.3.0" and "restore-node" in names[: names.index("finalize")]
 
 
-def in_step(name):
-    return lambda w, _: is_unreleased(w) and w.steps[-1].name == name
-
-
-def has_working_descendants(w, preview):
-    return any(r.taints(c) for c in preview.concerned for r in w.model.endings())
+def clock_behind_in_1_3(w, _):
+    return any("1.3.0" in r.wrong_clocks for r in w.model.revocations)
 
 
 KNOWN = [
-    # Still to be fixed
-    Failure(
-        "descendants-outlive-issuer",
-        "a renewal by another issuer survives the revocation or suspension of the first issuer",
-        r"S2: .* descends from",
-        lambda w, subject: subject[0].level >= 10,
-        after_s=0,
-    ),
-    Failure(
-        "preview-counts-descendants",
-        "the preview of an issuer's revocation or suspension counts renewals that go on working",
-        r"S5: .* `issuer \w+` (counts too many|names a)",
-        lambda w, preview: is_unreleased(w) and has_working_descendants(w, preview),
-        after_s=0,
-    ),
-    Failure(
-        "heir-drops-crl-entry",
-        "a restored node leaves a revoked certificate off its CRL if the log has no record of it",
-        r"S1: .* after a CRL entry|R2: .* and not on CRL",
-        lambda w, c: is_unreleased(w) and c and c.unrecorded,
-    ),
-    Failure(
-        "lift-readmits-revoked",
-        "a suspension is lifted without --force although only its void CRL refuses a certificate",
-        r"S1: .* after a void CRL",
-        lambda w, c: is_unreleased(w) and not c.logged and c.covered_by,
-    ),
-    Failure(
-        "restore-trusts-rolled-back-survivor",
-        "`member restore` does not say that a survivor from a snapshot lacks later revocations",
-        r"S1: .* after a CRL entry",
-        in_step("roll-back-volume"),
-    ),
-    Failure(
-        "wrong-clock-claims-refusal",
-        "with a clock from before an issuer began, `revoke` takes that issuer's CRL as complete",
-        r"L11: `revoke` says .*by CRL`",
-        in_step("restart-behind"),
-    ),
-    Failure(
-        "wrong-clock-loses-revocation",
-        "a node whose clock is behind does not list what a revocation covers, nor does the merge",
-        r"L2: .* revoked by .* passes|L8: .* as valid|L11: .* with none due",
-        lambda w, _: is_unreleased(w) and any(r.under_wrong_clock for r in w.model.revocations),
-        ends_history=True,
-        invited_by=lambda m, s: s.name == "restart-behind" and m.level_max >= 10,
-    ),
-    # Of past releases and their feature levels
-    Failure(
-        "old-descendants-outlive-issuer",
-        "below level 10, renewals by other issuers survive an issuer's revocation or suspension",
-        r"S2: .* descends from",
-        lambda w, subject: subject[0].level < 10 <= w.model.level_max,
-        after_s=0,
-    ),
     Failure(
         "old-init-takes-unusable-chain",
         "`init` of 1.1.0 accepts a critical directoryName constraint, which Go rejects",
@@ -310,6 +251,35 @@ KNOWN = [
         "a node of 1.2.0 writes the deny rule of a lifted block again when the window is turned on",
         r"L11: \w+ denies .* again after its lift",
         lambda w, _: runs_1_2(w) and window_was_set(w, "on"),
+    ),
+    Failure(
+        "old-descendants-outlive-issuer",
+        "below level 10, renewals by other issuers survive an issuer's revocation or suspension",
+        r"S2: .* descends from",
+        lambda w, subject: subject[0].level < 10 <= w.model.level_max,
+        after_s=0,
+    ),
+    Failure(
+        "old-heir-drops-crl-entry",
+        "at level 9, a restored node leaves a revoked certificate off its CRL if it has no record",
+        r"S1: .* after a CRL entry|R2: .* and not on CRL",
+        lambda w, c: c and c.unrecorded and restored_at_level_9(w),
+    ),
+    Failure(
+        "old-wrong-clock-claims-refusal",
+        "a node of 1.3.0 with a clock from before an issuer began calls that issuer's CRL complete",
+        r"L11: `revoke` says .*by CRL`",
+        lambda w, r: "1.3.0" in r.wrong_clocks,
+    ),
+    Failure(
+        "old-wrong-clock-loses-revocation",
+        "such a node does not list what a revocation covers, and after a lift nor does the merge",
+        r"L2: .* revoked by .* passes|L8: .* as valid|L11: .* with none due",
+        clock_behind_in_1_3,
+        ends_history=True,
+        invited_by=lambda m, s: (
+            s.name == "restart-behind" and m.node(s.inputs["node"]).release == "1.3.0"
+        ),
     ),
 ]
 

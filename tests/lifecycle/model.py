@@ -154,7 +154,7 @@ class Revocation:
     time: float = 0
     journaled: bool = False  # there was no quorum at that time
     level: int = 0  # the feature level at that time
-    under_wrong_clock: bool = False  # of some node
+    wrong_clocks: tuple = ()  # the releases of the nodes whose clock was wrong then
     reached: set = field(default_factory=set)  # offline nodes that sign and take CRLs for it
     lifts: list = field(default_factory=list)  # that name its block
 
@@ -378,7 +378,8 @@ class Model:
 
     def receive(self, r):
         r.time, r.journaled = self.now(), not r.held_by & set(self.quorum())
-        r.level, r.under_wrong_clock = self.level, any(n.clock_is_wrong for n in self.nodes)
+        r.level = self.level
+        r.wrong_clocks = tuple(n.release for n in self.nodes if n.clock_is_wrong)
         if r.journaled and self.level >= 8:
             r.reached = {n for n in r.held_by if not n.behind}
         for c in self.certificates if r.kind in ("issuer", "suspension") else ():

@@ -67,13 +67,13 @@ def is_back(w, lost):
 
 def can_roll_back(m):
     inputs = len(m.nodes) == 2 and not any(n.witness for n in m.nodes) and can_restore(m)
-    more = {"meanwhile": revocation.can_react(m), "audit": ["yes", "no"]}
+    more = {"meanwhile": revocation.can_react(m), "audit": ["yes", "no"], "force": ["no", "yes"]}
     return inputs and {"node": inputs["node"]} | more
 
 
-def roll_back(w, node, meanwhile, audit):
+def roll_back(w, node, meanwhile, audit, force):
     """Both volumes are lost, and the other node's comes back from a snapshot that lacks a
-    revocation.  If the restore is refused, the operators find that node's real volume."""
+    revocation.  If the restore is refused, the operators force it, or find the real volume."""
     m, lost = w.model, w.model.node(node)
     (survivor,) = (n for n in m.nodes if n is not lost)
     prepare(w, lost)
@@ -90,7 +90,8 @@ def roll_back(w, node, meanwhile, audit):
     w.installation.stop(lost, "kill")
     swap_volume(w, survivor, lost)
     first = len(w.outputs)
-    if w.installation.restore(lost, refusal=ROLLED_BACK):
+    restored = w.installation.restore(lost, refusal=ROLLED_BACK)
+    if restored or (force == "yes" and w.installation.restore(lost, "--force")):
         warned = any(re.search(ROLLED_BACK, result.text) for _, result in w.outputs[first:])
         is_back(w, lost)
         repeat_lost(w, [r for r in m.revocations if r not in earlier], warned)
