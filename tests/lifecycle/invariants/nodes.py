@@ -122,6 +122,8 @@ def reasons_to_refuse(model, node, workload=None, parent=None, **_):
         # A node leaves a revoked issuer out of the CAs with which it verifies clients.
         unknown = "|unable to get local issuer" * any(r.kind == "issuer" for r in parent.covered_by)
         yield "revoked" + unknown, any(r.logged and node in r.held_by for r in parent.covered_by)
+    if model.is_suspended(node) and not workload:  # it serves no enrollment protocol
+        yield "does not issue certificates", False
     s = model.suspension
     if parent and (node.missed_lift or (s and s.reaches(parent))):
         yield "suspended", bool(s) and s.covers(parent) and model.bars_renewal(s, parent, node)
