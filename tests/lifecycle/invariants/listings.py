@@ -45,7 +45,8 @@ def crls_are_published(w, node, status):
             crl, subject = crls.get(row["key_id"]), (other, row["key_id"])
             if ("L11", subject) in w.excused:
                 continue
-            if crl and crl["number"] < row["number"]:
+            may_be_void = w.model.suspension or other.missed_lift  # a void CRL has the number 1
+            if crl and crl["number"] < row["number"] and not (may_be_void and crl["number"] == 1):
                 w.record(Violation("L11", f"{said}, and it has CRL {crl['number']}", subject))
             elif not row["due"] and row["state"] != "revoked":
                 own = [c for c in revoked if c.leaf.issuer == row["key_id"]]
