@@ -589,7 +589,11 @@ enum code ca_record_next(const struct ca *ca, struct span identity,
 /* The same backwards: the last one before `before`. */
 enum code ca_record_prev(const struct ca *ca, struct span identity,
     uint64_t before, struct ca_record *out, struct err *e) MUST_CHECK;
-/* That of the certificate at that index; it is empty below level 10. */
+/* For holders_read: by whom a revocation finds the certificate at that index.
+ * It borrows as a record does. */
+enum code ca_record_holders(const struct ca *ca, uint64_t index,
+    struct span *out, struct err *e) MUST_CHECK;
+/* The descent of the certificate at that index; it is empty below level 10. */
 struct descent;
 enum code ca_record_descent(const struct ca *ca, uint64_t index,
     struct descent *out, struct err *e) MUST_CHECK;

@@ -55,14 +55,6 @@ def clock_behind_in_1_3(w, _):
 
 KNOWN = [
     Failure(
-        "pod-review-omits-renewals",
-        "the review of `revoke --pod` does not count the pod's renewed certificates",
-        r"S5: the review of `revoke` (counts too few|leaves out)",
-        lambda w, preview: (
-            w.steps[-1].name == "revoke-pod" and any(c.parent for c in preview.concerned)
-        ),
-    ),
-    Failure(
         "old-init-takes-unusable-chain",
         "`init` of 1.1.0 accepts a critical directoryName constraint, which Go rejects",
         r"L5: .*unhandled critical extension",

@@ -261,6 +261,16 @@ enum code ca_record_next(const struct ca *ca, struct span identity,
 	return E_NOTFOUND;
 }
 
+enum code ca_record_holders(
+    const struct ca *ca, uint64_t index, struct span *out, struct err *e)
+{
+	struct record_row row = {0};
+	enum code rc = record_row_get(ca, index, &row, e);
+
+	*out = row.pod;
+	return rc;
+}
+
 enum code ca_record_next_of_pod(const struct ca *ca, struct span uid,
     uint64_t after, struct ca_record *out, struct err *e)
 {

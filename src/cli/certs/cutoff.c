@@ -123,8 +123,13 @@ static bool has(const json_t *cert, const char *field, struct span value)
 
 static bool is_named(const struct ca_revoke *r, const json_t *cert)
 {
+	const json_t *inherited = json_object_get(cert, "holders");
 	struct span machine = r->what;
 
+	if (inherited != NULL && r->by == CA_REVOKE_MACHINE)
+		return has(inherited, "machine", r->what);
+	if (inherited != NULL && r->by == CA_REVOKE_POD)
+		cert = inherited;
 	switch (r->by) {
 	case CA_REVOKE_IDENTITY: return has(cert, "uri", r->what);
 	case CA_REVOKE_POD:

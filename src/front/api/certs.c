@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ca/model/holders.h"
 #include "front/api/converted.h"
 #include "front/api/enforcement.h"
 #include "front/api/revoked.h"
@@ -153,6 +154,21 @@ static enum code read_query(
 		   : read_issuers(&l->query.select, issuers, e);
 }
 
+/* A renewal's entry names no pod, but its record has that of its parent. */
+static enum code add_holders(
+    json_t *cert, const struct ca *ca, uint64_t index, struct err *e)
+{
+	struct span all;
+	enum code rc = ca_record_holders(ca, index, &all, e);
+	const struct holders h = holders_read(all);
+
+	json_set(cert, "holders",
+	    json_pack("{s:o, s:o, s:o}", "pod_uid", json_span(h.pod),
+		"agent_uid", json_span(h.agent), "machine",
+		json_span(h.machine)));
+	return rc;
+}
+
 /* If it is one of those that are asked for. */
 static enum code add_cert(struct listing *l, const struct ca *ca,
     const struct ca_record *rec, struct err *e)
@@ -168,10 +184,15 @@ static enum code add_cert(struct listing *l, const struct ca *ca,
 	if ((l->revocable || search_matches(q, &en->u.issue, rec->time_ms)) &&
 	    (rc = search_status(
 		 ca, l->v, &en->u.issue, q->now_s, &status, e)) == E_OK &&
-	    search_wants(q, status.state) &&
-	    json_array_append_new(
-		l->certs, cert_json(ca, l->v, rec, &en->u.issue, &status)) != 0)
-		rc = err_nomem(e);
+	    search_wants(q, status.state)) {
+		json_t *cert = cert_json(ca, l->v, rec, &en->u.issue, &status);
+
+		if (l->revocable && en->u.issue.has_parent &&
+		    en->u.issue.door == 0)
+			rc = add_holders(cert, ca, rec->index, e);
+		if (json_array_append_new(l->certs, cert) != 0)
+			rc = err_nomem(e);
+	}
 	wire_free(mem);
 	free(en);
 	return rc;
