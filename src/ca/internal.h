@@ -2,9 +2,9 @@
 #ifndef QUORATE_CA_INTERNAL_H
 #define QUORATE_CA_INTERNAL_H
 
+#include "ca/apply/descent.h"
 #include "ca/ca.h"
 #include "ca/model/covers.h"
-#include "ca/model/descent.h"
 #include "ca/model/names.h"
 
 #define LOG_OF "/quorate" /* behind the trust domain: the log's name */

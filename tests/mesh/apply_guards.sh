@@ -92,6 +92,12 @@ done
 expect 6 "apply runs again" 'let your GitOps controller sync' prod
 same "neither object has changed" "$before" "$(others_objects)"
 
+values=$T/reader/prod/rendered/prod/values/quorate.yaml
+printf '<<<<<<< ours\n[\n' >>"$values"
+expect 6 "rendered values with a merge conflict are not taken for none" 'values/quorate.yaml cannot be read' prod
+check "and stay" grep '<<<<<<<' "$values"
+expect 6 "unless they are dropped" 'let your GitOps controller sync' prod --drop-values
+
 # ---- RBAC ----
 
 finding() { q doctor --kube-context "$1" -o json | jq -r '[.findings[] | select(.message | test("RBAC")) | "\(.check) \(.severity)"] | join(",")'; } # context

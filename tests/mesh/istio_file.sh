@@ -43,6 +43,7 @@ must "the client is revoked" typed 'quorate revoke'
 check "the server refuses it" wait_for 30 fails_with 'error: (403|503)' ask east "$cart"
 must "a third cluster starts" cluster_new south
 expect 0 "one more line adds a witness node" 'matches quorate.yaml now' installing typed 'witness: yes'
+check "whose cluster is not registered" prints_no south q cluster list
 check "which votes" node_voter south
 check "every block of the page was run, in its order" all_typed "$TUTORIAL" 1.
 finish

@@ -21,6 +21,7 @@
 #include "ca/apply/suspend.h"
 #include "ca/apply/upstream.h"
 #include "ca/apply/import.h"
+#include "ca/apply/standing.h"
 #include "ca/apply/upgrade.h"
 #include "ca/apply/well_formed.h"
 #include "ca/internal.h"
@@ -254,12 +255,18 @@ static enum code add_issuer(struct ca *ca, const struct ca_view *v,
 static enum code set_cluster(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e)
 {
-	const struct ca_cluster *cl = &c->u.set_cluster;
+	struct ca_cluster cl = c->u.set_cluster;
+	const struct ca_cluster *had = ca_view_cluster(v, cl.name);
 
-	if (cl->removed && !cluster_serves(ca_view_cluster(v, cl->name)))
+	if (cl.removed && !cluster_serves(had))
 		return refuse(out, CA_NOT_FOUND, "there is no such cluster");
-	return well_formed_cluster(v, v->level, cl, out)
-		   ? put_cluster(ca, cl, e)
+	if (ca_keys_stay_reported(v, &cl)) {
+		memcpy(cl.keys, had->keys, sizeof(cl.keys));
+		cl.keys_n = had->keys_n;
+		cl.keys_node = had->keys_node;
+	}
+	return well_formed_cluster(v, v->level, &cl, out)
+		   ? put_cluster(ca, &cl, e)
 		   : E_OK;
 }
 

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "ca/apply/rebase.h"
+#include "ca/apply/standing.h"
 #include "ca/apply/upgrade.h"
 #include "ca/internal.h"
-#include "ca/model/standing.h"
 
 const struct ca_custody *ca_custody_of(
     const struct ca_view *v, const struct ca_issuer *is)

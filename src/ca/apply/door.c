@@ -8,9 +8,9 @@
 #include "base/network.h"
 #include "base/shown.h"
 #include "base/text.h"
+#include "ca/apply/standing.h"
 #include "ca/apply/subject.h"
 #include "ca/internal.h"
-#include "ca/model/standing.h"
 #include "ca/model/words.h"
 
 /* ---- Who ---- */

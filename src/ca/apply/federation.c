@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "ca/apply/standing.h"
 #include "ca/internal.h"
-#include "ca/model/standing.h"
 
 #define HOUR_MS (3600 * 1000ULL)
 #define SCHEME "spiffe://"

@@ -1,8 +1,8 @@
 #include "ca/apply/gains.h"
 
 #include "ca/apply/custody.h"
+#include "ca/apply/standing.h"
 #include "ca/internal.h"
-#include "ca/model/standing.h"
 
 /* Each command has its own refusal for a node that is no member. */
 bool ca_gain_check(const struct ca_view *v, uint64_t node, const char *what,
@@ -74,17 +74,19 @@ static bool shares_key(const struct ca_cluster *a, const struct ca_cluster *b)
 }
 
 /* Keys that administrators sign for no longer end with the node that chose
- * them.  Only a key file says that they mean these keys. */
-static bool check_token_keys(
-    const struct ca_view *v, const struct ca_cluster *c, struct ca_result *out)
+ * them.  `force` says that they are from a file. */
+static bool check_token_keys(const struct ca_view *v,
+    const struct ca_cluster *c, bool force, struct ca_result *out)
 {
 	const struct ca_cluster *had = ca_view_cluster(v, c->name);
 
 	if (c->keys_node == 0)
-		return had == NULL || had->removed || c->removed ||
-		       !c->keys_by_node || !shares_key(had, c) ||
+		return had == NULL || had->removed || c->removed || force ||
+		       ca_keys_stay_reported(v, c) || !shares_key(had, c) ||
 		       ca_gain_check(v, had->keys_node,
-			   "have its cluster's signing keys confirmed", out);
+			   "have its signing keys adopted, except by quorate "
+			   "cluster set-jwks --jwks FILE",
+			   out);
 	if (!ca_gain_check(
 		v, c->keys_node, "report service-account signing keys", out))
 		return false;
@@ -111,7 +113,7 @@ bool ca_gains_check(
 	case CA_ADMIN_DELEGATE:
 		return check_cluster_key(v, c->u.delegate.cluster, out);
 	case CA_ADMIN_SET_CLUSTER:
-		return check_token_keys(v, &c->u.set_cluster, out);
+		return check_token_keys(v, &c->u.set_cluster, c->force, out);
 	case CA_ADMIN_SET_TRUST_BUNDLE:
 		return ca_gain_check(v, c->u.set_trust_bundle.endpoint.node,
 		    "fetch a bundle for the others", out);

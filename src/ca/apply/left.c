@@ -4,8 +4,8 @@
  * back.  So what would take the last of something away is refused, unless the
  * command says that this is meant.  Who is alive the state does not know: the
  * command line asks the nodes for that (src/cli/change/left.c). */
+#include "ca/apply/standing.h"
 #include "ca/internal.h"
-#include "ca/model/standing.h"
 
 size_t admins_of(const struct ca_view *v)
 {

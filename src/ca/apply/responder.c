@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "ca/apply/standing.h"
 #include "ca/internal.h"
-#include "ca/model/standing.h"
 
 /* A certificate outlives the leaves by so much; the next is due when half of
  * that is left. */

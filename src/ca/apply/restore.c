@@ -5,10 +5,10 @@
 #include "ca/apply/cover.h"
 #include "ca/apply/gains.h"
 #include "ca/apply/offline.h"
+#include "ca/apply/standing.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
 #include "ca/model/heirs.h"
-#include "ca/model/standing.h"
 
 /* A certificate of a lost journal has expired after LATE_KEPT_MS, but a chain
  * that it was issued with is judged for longer. */

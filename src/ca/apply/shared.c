@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "ca/apply/custody.h"
+#include "ca/apply/standing.h"
 #include "ca/internal.h"
-#include "ca/model/standing.h"
 
 #define DAY_S 86400
 

@@ -3,7 +3,7 @@
 #ifndef QUORATE_CA_APPLY_SUSPEND_H
 #define QUORATE_CA_APPLY_SUSPEND_H
 
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 
 /* The suspension, if that is all of the commands; or NULL.  It can be
  * journaled, and its lift cannot. */

@@ -6,7 +6,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/gains.h"
 #include "ca/apply/rebase.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 #include "cli/approval/replaced.h"
 #include "cli/certs/suspension_check.h"
 #include "cli/change/left.h"

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "ca/apply/standing.h"
 #include "ca/model/heirs.h"
-#include "ca/model/standing.h"
 #include "cli/certs/suspension.h"
 #include "cli/change/patience.h"
 #include "cli/session/standing.h"

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/suspension.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 #include "cli/term/output.h"
 #include "json/join_request.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "ca/model/descent.h"
+#include "ca/apply/descent.h"
 #include "cli/change/recovery.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"

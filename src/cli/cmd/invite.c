@@ -189,9 +189,10 @@ static enum code find_approved(
 static enum code through_secret(
     struct invitation *i, struct join_request *r, struct err *e)
 {
-	enum code rc = token_prepare(i->s, &i->token, e);
+	enum code rc;
 
-	if (rc == E_OK)
+	i->token.for_witness = i->k.config.role == ROLE_WITNESS;
+	if ((rc = token_prepare(i->s, &i->token, e)) == E_OK)
 		rc = give_token(i, e);
 	if (rc == E_OK)
 		rc = kube_node_request(&i->k, &i->token.t, r, e);

@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 #include "cli/change/change.h"
 #include "cli/certs/cutoff.h"
 #include "cli/change/left.h"

@@ -209,9 +209,9 @@ static enum code begin(struct session *s, struct new_token *n, struct err *e)
 	tokens_prune(s);
 	if (rc == E_OK)
 		rc = token_fill(&n->t, s, view, n->cluster, e);
-	return rc == E_OK ? add_cluster(s, view, n->t.cluster, n->for_chart,
-				&n->added, e)
-			  : rc;
+	if (rc != E_OK || n->for_witness)
+		return rc;
+	return add_cluster(s, view, n->t.cluster, n->for_chart, &n->added, e);
 }
 
 /* Kept before it is logged: a token nobody can check is of no use. */

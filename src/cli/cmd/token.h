@@ -10,7 +10,8 @@ struct new_token {
 	/* A new cluster may then also ask for istio-system, where gateways and
 	 * istiods run. */
 	bool for_chart;
-	uint64_t ttl_s; /* 0: an hour, and the time for an approval */
+	bool for_witness; /* whose cluster is not registered */
+	uint64_t ttl_s;   /* 0: an hour, and the time for an approval */
 	/* The token that the node has, from any operator; or all zeroes.  Its
 	 * secret is used again if it can be. */
 	struct join_token had;

@@ -10,6 +10,7 @@
 #include "cli/install/objects.h"
 #include "cli/kube/yaml_json.h"
 #include "cli/term/output.h"
+#include "cli/term/shell_word.h"
 
 #define CHART "helm/quorate/"
 #define WRITTEN "# Written by quorate apply. Change quorate.yaml instead.\n"
@@ -232,12 +233,36 @@ static json_t *read_values(const struct install *in, const char *node)
 	return values;
 }
 
+/* A controller may have synced values that can no longer be compared, as after
+ * a merge conflict. */
+static bool hold_unreadable(struct install *in, struct site *s)
+{
+	char path[PATH_MAX];
+
+	s->held = in->f->install.gitops && !cli_flag(in->a, "--drop-values") &&
+		  install_rendered(in, s->n->name, "values/quorate.yaml", path,
+		      NULL) == E_OK &&
+		  !fs_is_absent(path);
+	if (!s->held)
+		return false;
+	install_say(in, STEP_ASK,
+	    "rendered/%s/values/quorate.yaml cannot be read, so it is not "
+	    "known which values your copy of the file would drop. Restore it "
+	    "from Git and run apply again. To overwrite it, run",
+	    s->n->name);
+	install_next(
+	    in, "quorate apply -f %s --drop-values", SHELL_WORD(in->f->path));
+	return true;
+}
+
 static void put_values(struct rendering *r, struct site *s)
 {
 	const struct domain_file *f = r->in->f;
 	const struct domain_node *n = s->n;
 	json_t *had = read_values(r->in, n->name);
 
+	if (had == NULL && hold_unreadable(r->in, s))
+		return;
 	omitted_keep_deny_rules(r->in, s, had);
 	omitted_keep_values(r->in, s, had);
 	json_decref(had);

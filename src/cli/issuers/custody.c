@@ -5,8 +5,8 @@
 
 #include "base/clock.h"
 #include "ca/apply/shared.h"
+#include "ca/apply/standing.h"
 #include "ca/apply/upgrade.h"
-#include "ca/model/standing.h"
 #include "ca/model/words.h"
 #include "cli/session/view.h"
 #include "cli/term/near.h"

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/gains.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 #include "ca/model/words.h"
 #include "cli/change/change.h"
 #include "cli/issuers/custody.h"
@@ -478,17 +478,23 @@ enum code successors_check_ml_dsa(
 {
 	enum code rc = E_OK;
 
-	for (size_t i = 0; rc == E_OK && i < v->nodes_n; i++) {
+	/* A silent node must not hide one that says no. */
+	for (size_t i = 0; i < v->nodes_n && (rc == E_OK || rc == E_TIMEOUT ||
+						 rc == E_UNAVAILABLE);
+	     i++) {
+		struct err why = {0};
 		json_t *o = NULL;
+		enum code one;
 
 		if (v->nodes[i].removed)
 			continue;
-		rc = ask_node(s, v, &v->nodes[i], "/v1/status", &o, e);
-		if (rc == E_OK &&
+		one = ask_node(s, v, &v->nodes[i], "/v1/status", &o, &why);
+		if (one == E_OK &&
 		    json_array_size(json_object_get(o, "lacks")) > 0)
-			rc = err_set(e, E_CONFLICT,
+			one = err_set(&why, E_CONFLICT,
 			    "run it with OpenSSL 3.5 or later first");
-		rc = of_node(&v->nodes[i], rc, e);
+		if ((one = of_node(&v->nodes[i], one, &why)) != E_OK)
+			rc = err_set(e, one, "%s", why.text);
 		json_decref(o);
 	}
 	return rc == E_OK ? rc

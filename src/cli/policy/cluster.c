@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "auth/jwks.h"
 #include "base/text_file.h"
+#include "ca/apply/standing.h"
 #include "cli/change/change.h"
 #include "cli/change/left.h"
 #include "cli/term/output.h"
@@ -221,17 +222,24 @@ enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
 	return rc;
 }
 
-/* Registers the keys that can be used, and warns if there are others. */
+/* Registers the keys that can be used, and warns if there are others.  Only a
+ * forced command keeps a key that a suspended node has reported. */
 static enum code select_keys(const struct cli_args *a, struct session *s,
     const struct jwks *j, struct ca_cluster *c, struct err *e)
 {
 	const char *file = cli_value(a, "--jwks");
+	const struct ca_cluster *had;
 	const struct ca_view *v;
 	struct err why;
 	enum code rc = session_seen(s, &v, e);
 
-	if (rc != E_OK || jwks_select(j, v->level, c, &why))
+	if (rc != E_OK)
 		return rc;
+	had = ca_view_cluster(v, c->name);
+	s->change->commands[0].force =
+	    had != NULL && ca_who(v, had->keys_node).standing == CA_SUSPENDED;
+	if (jwks_select(j, v->level, c, &why))
+		return E_OK;
 	if (c->keys_n == 0)
 		return err_set(e, why.code, "%s: %s", file, why.text);
 	fprintf(a->err,

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/descent.h"
+#include "ca/apply/standing.h"
 #include "ca/model/blocks.h"
 #include "ca/model/covers.h"
-#include "ca/model/descent.h"
 #include "ca/model/names.h"
-#include "ca/model/standing.h"
 #include "wire/wire.h"
 
 /* An expired certificate still leads to its renewals. */

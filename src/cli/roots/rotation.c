@@ -4,8 +4,8 @@
 
 #include "base/clock.h"
 #include "ca/apply/shared.h"
+#include "ca/apply/standing.h"
 #include "ca/model/endpoint.h"
-#include "ca/model/standing.h"
 #include "cli/change/change.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/roots/last_issued.h"
@@ -161,7 +161,11 @@ static bool only_silence_remains(struct session *s)
 		  session_seen(s, &v, &why) == E_OK;
 
 	for (size_t i = 0; ok && i < client_servers(c); i++) {
-		if (client_get_json_at(c, i, "/v1/view", &view, NULL) != E_OK) {
+		enum code rc =
+		    client_get_json_at(c, i, "/v1/view", &view, NULL);
+
+		if (rc != E_OK) {
+			ok = rc == E_UNAVAILABLE || rc == E_TIMEOUT;
 			silent++;
 			continue;
 		}

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/apply/descent.h"
 #include "ca/apply/subject.h"
-#include "ca/model/descent.h"
 #include "wire/wire.h"
 
 static bool is_valid(

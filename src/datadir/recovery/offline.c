@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "ca/apply/shared.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 #include "datadir/internal.h"
 #include "datadir/recovery/certified.h"
 

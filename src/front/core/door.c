@@ -13,7 +13,7 @@
 #include "ca/query/search.h"
 #include "base/text_file.h"
 #include "base/values.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 #include "ca/model/words.h"
 #include "front/core/asked.h"
 

@@ -10,9 +10,9 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "ca/apply/logout.h"
+#include "ca/apply/standing.h"
 #include "ca/apply/upgrade.h"
 #include "ca/model/names.h"
-#include "ca/model/standing.h"
 #include "front/protocols/vault.h"
 
 #define TOKEN_PREFIX "qv."
@@ -370,6 +370,7 @@ enum code vault_login_kubernetes(struct exchange *x, struct err *e)
 {
 	struct grpc_thread *keys = &x->front->token_keys;
 	char audience[sizeof("spiffe://") + CA_TRUST_DOMAIN_MAX];
+	const struct ca_cluster *cluster;
 	struct auth_identity id;
 	enum code rc;
 
@@ -383,6 +384,12 @@ enum code vault_login_kubernetes(struct exchange *x, struct err *e)
 	    span_str(audience), clock_unix_ms() / 1000, &id, e);
 	if (rc != E_OK)
 		return rc;
+	cluster = ca_view_cluster(x->view, span_str(id.cluster));
+	if (cluster != NULL && cluster->keys_node != 0 &&
+	    !ca_log_grants(x->view, cluster->keys_node, CA_IS_TRUSTED))
+		return err_set(e, E_DENIED,
+		    "the signing keys of cluster %s come from a suspended node",
+		    id.cluster);
 	knock_as(x, json_text(x->knock->json, "role"), CA_VIA_TOKEN,
 	    span_str(id.uri));
 	take_pod(&x->knock->who, span_str(id.cluster), span_str(id.pod_name),

@@ -152,10 +152,10 @@ static void keep_current(
 
 	(void)jwks_select(t->newest, n->view->level, &next, skipped);
 	/* Set by an operator, who changed something else of the cluster, they
-	 * would outlive this node. */
+	 * would outlive this node.  Those of a suspended node do not count. */
 	if (next.keys_n == 0 ||
-	    (same_keys(c, &next) && ca_keys_hold(n->view, c) &&
-		c->keys_node != 0)) {
+	    (same_keys(c, &next) &&
+		ca_log_grants(n->view, c->keys_node, CA_IS_TRUSTED))) {
 		t->failures = 0;
 		return;
 	}

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "ca/model/descent.h"
+#include "ca/apply/descent.h"
+#include "ca/model/scopes.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
 
@@ -48,45 +49,53 @@ static bool may_revoke(
 
 	for (size_t i = 0;
 	     !may && en->kind == CA_ADMIN && i < en->u.admin.commands_n; i++)
-		may = en->u.admin.commands[i].kind == CA_ADMIN_REVOKE ||
-		      ends_another(v, &en->u.admin.commands[i], node);
+		may =
+		    (en->u.admin.commands[i].kind == CA_ADMIN_REVOKE &&
+			!scope_is_kind(en->u.admin.commands[i].u.revoke.by)) ||
+		    ends_another(v, &en->u.admin.commands[i], node);
 	wire_free(mem);
 	free(en);
 	return may;
 }
 
-static bool revokes_nothing_after(
-    const struct node *n, uint64_t index, uint64_t node)
+/* Among the entries after that index, and from that time on. */
+static bool revokes_nothing(
+    const struct node *n, uint64_t index, uint64_t since_ms, uint64_t node)
 {
 	struct ca_trust_entry t = {.index = index};
 	uint64_t revoked;
 	enum code rc;
 
+	if (index == UINT64_MAX)
+		return true;
+	if (offline_revocations(n) > 0)
+		return false;
 	do
 		rc = ca_act_next(n->ca, t.index, &t, &revoked, NULL);
-	while (rc == E_OK && !may_revoke(n->view, &t, node));
+	while (rc == E_OK &&
+	       (t.time_ms < since_ms || !may_revoke(n->view, &t, node)));
 	if (rc != E_NOTFOUND)
 		return false;
 	t.index = index;
 	do
 		rc = ca_trust_next(n->ca, t.index, &t, NULL);
-	while (rc == E_OK && !may_revoke(n->view, &t, node));
+	while (rc == E_OK &&
+	       (t.time_ms < since_ms || !may_revoke(n->view, &t, node)));
 	return rc == E_NOTFOUND;
 }
 
-/* No CRL of an heir speaks for the journal that was lost. */
+/* No CRL of an heir speaks for the journal that was lost.  A revocation from
+ * before the suspension has said so, and a later one has not. */
 bool suspended_is_confirmed(const struct node *n, const struct ca_crl *c)
 {
 	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
 	uint64_t node = is != NULL ? is->node : 0;
-	uint64_t index = windows_complete_upto(n, c);
-	uint64_t lost = windows_lost_journal(n, node).complete_upto;
+	const struct suspension *one =
+	    suspensions_find(&n->view->suspended, node);
 
-	if (lost < index)
-		index = lost;
-	return index == UINT64_MAX ||
-	       (offline_revocations(n) == 0 &&
-		   revokes_nothing_after(n, index, node));
+	return revokes_nothing(n, windows_complete_upto(n, c), 0, node) &&
+	       revokes_nothing(n, windows_lost_journal(n, node).complete_upto,
+		   one != NULL ? one->since_ms : 0, node);
 }
 
 void suspended_alarm(

@@ -68,7 +68,8 @@ static enum code check_token_keys(
 	struct suspensions all;
 
 	if (n->view->level < CA_LEVEL_1_4 || i->via == CA_VIA_CERT ||
-	    c == NULL || n->view->suspended.n + n->offline.suspended.n == 0)
+	    (i->via == CA_VIA_POD && i->agent_uid.len == 0) || c == NULL ||
+	    n->view->suspended.n + n->offline.suspended.n == 0)
 		return E_OK;
 	suspended_now(n, &all);
 	if (!ca_is_suspended_for(n->view, &all, c->keys_node, n->id))

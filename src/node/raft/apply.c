@@ -18,7 +18,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
-#include "ca/model/descent.h"
+#include "ca/apply/descent.h"
 #include "front/public/published.h"
 
 /* ---- The view ---- */

@@ -35,6 +35,7 @@ expect 0 "the preview says that the renewals stay" '2 renewals by other issuers 
 check "and does not count them" json_of \
 	'.certificates == 1 and .descendants.certificates == 2 and (.descendants.revoked | not)' issuer revoke west --dry-run
 must "west's issuers are revoked" q issuer revoke west "${phrase[@]}"
+expect 1 "only once" 'no issuer west that can still be revoked' q issuer revoke west "${phrase[@]}"
 check "its own certificate is refused" wait_for 20 is_on_crl old
 check "the renewals stay, as it said" accepts east old-twice
 must "the upgrade is finalized" wait_for 20 q_all upgrade finalize

@@ -92,6 +92,7 @@ static const char *after_step(int64_t ms)
 	own_clock_watch(n);
 	fault = own_clock_fault(n);
 	ca_close(n->ca);
+	n->ca = NULL;
 	mem_free(&mem);
 	n->offline.since_ms = 0;
 	return fault;

@@ -4,7 +4,7 @@
 #include "../scene.h"
 #include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 
 #pragma GCC diagnostic error "-Wswitch"
 
@@ -329,9 +329,12 @@ TEST(administrators_do_not_adopt_the_keys_that_a_suspended_node_chose)
 	add_node(NODE);
 	EXPECT(report_keys(), CA_OK, "");
 	ORDER(cmd_suspend());
-	COMMAND(cmd_own_keys(), 0, CA_CONFLICT, "signing keys confirmed");
-	COMMAND(cmd_own_keys(), c.u.set_cluster.keys[0].spki = S("another"),
-	    CA_OK, "");
+	ORDER(cmd_own_keys());
+	assert_int_equal(
+	    ca_view_cluster(view(), S("cluster3"))->keys_node, NODE);
+	COMMAND(cmd_cluster(&w, "cluster3"), 0, CA_CONFLICT, "keys adopted");
+	COMMAND(cmd_cluster(&w, "cluster3"), c.force = true, CA_OK, "");
+	assert_int_equal(ca_view_cluster(view(), S("cluster3"))->keys_node, 0);
 }
 
 TEST(a_suspension_does_not_stop_the_shared_issuer)

@@ -1,8 +1,8 @@
-#include "ca/model/descent.h"
+#include "ca/apply/descent.h"
 
 #include <string.h>
 
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 
 static const uint8_t every[CA_KEY_ID_LEN];
 

@@ -1,4 +1,4 @@
-#include "ca/model/standing.h"
+#include "ca/apply/standing.h"
 
 #include "ca/model/heirs.h"
 
@@ -93,6 +93,16 @@ bool ca_may_report_keys(
 	       (v->level < CA_LEVEL_1_4 || !ca_who(v, id).witness ||
 		   (c->keys_n > 0 && ca_keys_hold(v, c) &&
 		       !ca_cluster_has_issuing_node(v, c->name)));
+}
+
+bool ca_keys_stay_reported(
+    const struct ca_view *v, const struct ca_cluster *next)
+{
+	const struct ca_cluster *had = ca_view_cluster(v, next->name);
+
+	return v->level >= CA_LEVEL_1_4 && had != NULL && !had->removed &&
+	       had->keys_node != 0 && !next->removed && next->keys_by_node &&
+	       next->keys_node == 0;
 }
 
 bool ca_witness_has_keys(const struct ca_view *v, const struct ca_cluster *c)

@@ -4,8 +4,8 @@
  *
  * A descent is their key IDs, one after the other, without that of the
  * certificate's own issuer.  An ID of zeroes stands for every issuer. */
-#ifndef QUORATE_CA_MODEL_DESCENT_H
-#define QUORATE_CA_MODEL_DESCENT_H
+#ifndef QUORATE_CA_APPLY_DESCENT_H
+#define QUORATE_CA_APPLY_DESCENT_H
 
 #include "ca/ca.h"
 

@@ -4,8 +4,8 @@
  *
  * A replay of trust knows no suspensions until it is told them
  * (ca_replay_suspend). */
-#ifndef QUORATE_CA_MODEL_STANDING_H
-#define QUORATE_CA_MODEL_STANDING_H
+#ifndef QUORATE_CA_APPLY_STANDING_H
+#define QUORATE_CA_APPLY_STANDING_H
 
 #include "ca/ca.h"
 
@@ -56,6 +56,11 @@ bool ca_node_serves(const struct ca_view *v, uint64_t id);
  * that are in force, in a cluster without an issuing node. */
 bool ca_may_report_keys(
     const struct ca_view *v, uint64_t id, const struct ca_cluster *c);
+/* Level 10: administrators who change a cluster, and leave its keys to its
+ * node, do not make the reported keys their own.  Those still end with that
+ * node. */
+bool ca_keys_stay_reported(
+    const struct ca_view *v, const struct ca_cluster *next);
 /* Can a witness node choose the keys of that cluster's tokens? */
 bool ca_witness_has_keys(const struct ca_view *v, const struct ca_cluster *c);
 
