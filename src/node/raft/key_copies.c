@@ -370,13 +370,16 @@ static enum restorable judge_peer(
 							 : RESTORABLE_YES;
 }
 
-static bool is_only_voter(const struct node *n, const struct ca_node *one)
+/* right: what the other voter must have. */
+static bool is_only_voter(
+    const struct node *n, const struct ca_node *one, enum ca_right right)
 {
 	const struct ca_view *v = n->view;
 
 	for (size_t i = 0; i < v->nodes_n; i++)
 		if (v->nodes[i].id != one->id &&
-		    suspended_grants(n, v->nodes[i].id, CA_COUNTS_AS_VOTER))
+		    v->nodes[i].member == CA_MEMBER_VOTER &&
+		    suspended_grants(n, v->nodes[i].id, right))
 			return false;
 	return true;
 }
@@ -391,12 +394,14 @@ enum restorable key_copies_judge(struct node *n, const struct ca_node *one,
 		return RESTORABLE_OFF;
 	if (ca_is_suspended(suspended_who(n, one->id)))
 		return RESTORABLE_SUSPENDED;
-	if (is_only_voter(n, one))
+	if (is_only_voter(n, one, CA_IS_MEMBER))
 		return RESTORABLE_ONLY_VOTER;
 	if (one->has_issuer)
 		r = one->id == n->id
 			? judge_own(n, source, has_source)
 			: judge_peer(n, one->id, source, has_source);
+	if (is_only_voter(n, one, CA_COUNTS_AS_VOTER))
+		return RESTORABLE_ONLY_VOTER;
 	return r == RESTORABLE_YES && n->view->settled_index == 0 &&
 		       ca_survivor_of(n->view, one->id) != 0
 		   ? RESTORABLE_UNSETTLED
