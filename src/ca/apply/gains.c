@@ -73,6 +73,17 @@ static bool shares_key(const struct ca_cluster *a, const struct ca_cluster *b)
 	return false;
 }
 
+/* As in a plan, which tries a change before the keys are adopted. */
+static bool keeps_keys(const struct ca_cluster *had, const struct ca_cluster *c)
+{
+	bool same = had != NULL && had->keys_node == c->keys_node &&
+		    had->keys_n == c->keys_n;
+
+	for (size_t i = 0; same && i < c->keys_n; i++)
+		same = span_eq(had->keys[i].spki, c->keys[i].spki);
+	return same;
+}
+
 /* Keys that administrators sign for no longer end with the node that chose
  * them.  `force` says that they are from a file. */
 static bool check_token_keys(const struct ca_view *v,
@@ -90,7 +101,7 @@ static bool check_token_keys(const struct ca_view *v,
 	if (!ca_gain_check(
 		v, c->keys_node, "report service-account signing keys", out))
 		return false;
-	return ca_may_report_keys(v, c->keys_node, had) ||
+	return ca_may_report_keys(v, c->keys_node, had) || keeps_keys(had, c) ||
 	       forbid(out, CA_NOT_ALLOWED,
 		   "a witness node cannot report service-account signing "
 		   "keys; administrators register them with quorate cluster "
