@@ -24,6 +24,8 @@ def expected_alarms(model):
         yield r"no CRL lists .* its node was removed"
     if model.level < 8:
         yield r"bundle endpoint: .*level"
+    if model.level < 10 and any(n.witness for n in model.nodes):
+        yield r"whoever runs the witness node"
     if model.suspension:
         yield r"suspended"
     if model.independent:
