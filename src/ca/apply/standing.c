@@ -2,14 +2,6 @@
 
 #include "ca/model/heirs.h"
 
-static const struct ca_node *find(const struct ca_view *v, uint64_t id)
-{
-	for (size_t i = 0; i < v->nodes_n; i++)
-		if (v->nodes[i].id == id)
-			return &v->nodes[i];
-	return NULL;
-}
-
 static enum ca_standing standing_of(
     const struct ca_node *n, bool suspended, bool restored)
 {
@@ -27,7 +19,8 @@ static enum ca_standing standing_of(
 struct ca_who ca_who_among(
     const struct ca_view *v, const struct suspensions *all, uint64_t id)
 {
-	struct ca_who who = {.node = find(v, id), .now = ca_last_heir(v, id)};
+	struct ca_who who = {
+	    .node = ca_view_node(v, id), .now = ca_last_heir(v, id)};
 
 	if (who.node == NULL)
 		return who;
