@@ -102,6 +102,12 @@ enum code newest_head_check(
 	uint64_t last = output_number(status, "last_index");
 	char time[32];
 
+	if (seen.tree_size == 0 && datadir_has(s->dir, NEWEST_HEAD))
+		return err_set(e, E_CONFLICT,
+		    "%.120s/" NEWEST_HEAD " cannot be read, so it is not known "
+		    "whether the volume of node %llu is an earlier copy that "
+		    "lacks revocations",
+		    s->dir, (unsigned long long)output_number(status, "id"));
 	if (last >= seen.index || output_number(json_object_get(status, "head"),
 				      "time_ms") > seen.time_ms)
 		return E_OK;

@@ -10,7 +10,7 @@
  * does not go on from the one that was kept. */
 void newest_head_note(struct session *s, const struct ca_head *head);
 /* E_CONFLICT if the log of the node with that GET /v1/status ends before the
- * head that was kept. */
+ * head that was kept, or if that head cannot be read. */
 enum code newest_head_check(
     const struct session *s, const json_t *status, struct err *e) MUST_CHECK;
 

@@ -83,5 +83,8 @@ node_start east
 must "east is alone" wait_for 30 is_offline east
 expect 1 "a dry run refuses" 'log of node 1 ends at index.*earlier copy' q "${restore[@]}" --dry-run
 expect 1 "so does the restore" 'nothing is restored.*earlier copy.*--force' q "${restore[@]}"
+mv admin/newest-head.json kept && echo damaged >admin/newest-head.json
+expect 1 "a damaged memory is not taken for none" 'newest-head.json cannot be read' q "${restore[@]}"
+mv kept admin/newest-head.json
 expect 0 "--force goes on with a warning" 'Warning.*revocations since then would be lost' q "${restore[@]}" --force
 finish
