@@ -126,12 +126,25 @@ enum code restoring_check_log(
 	    why.text);
 }
 
-/* --force has no other use here, so it tells a signer who has seen less. */
-void restoring_warn_forced(struct session *s, const struct ca_admin *c)
+/* This directory knows only what it has seen, so it cannot show that the log is
+ * whole.  --force has no other use here, and tells a signer who has seen less.
+ */
+void restoring_tell_log(struct session *s, const struct ca_admin *c)
 {
+	const json_t *head = json_object_get(s->local, "head");
 	struct err why = {0};
+	char time[32];
 
-	if (!c->force || c->u.restore.survivor == 0)
+	if (c->u.restore.survivor == 0)
+		return;
+	if (head != NULL &&
+	    output_number(s->local, "id") == c->u.restore.survivor)
+		(void)fprintf(s->err,
+		    "The log goes on from that of node %llu, which ends at %s. "
+		    "Repeat any revocation that was logged later.\n",
+		    (unsigned long long)c->u.restore.survivor,
+		    time_said(time, output_number(head, "time_ms") / 1000));
+	if (!c->force)
 		return;
 	if (!is_rolled_back(s, c, &why))
 		(void)err_set(&why, E_CONFLICT,

@@ -14,10 +14,11 @@ enum code restoring_find(struct session *s, const struct ca_node *lost,
 enum code restoring_check(struct session *s, const struct ca_view *v,
     const struct ca_admin *c, struct err *e) MUST_CHECK;
 /* One of those checks: was the survivor's volume rolled back?  c->force skips
- * it, and the second function then warns. */
+ * it, and the second function then warns.  That one also says where the
+ * survivor's log ends. */
 enum code restoring_check_log(
     struct session *s, const struct ca_admin *c, struct err *e) MUST_CHECK;
-void restoring_warn_forced(struct session *s, const struct ca_admin *c);
+void restoring_tell_log(struct session *s, const struct ca_admin *c);
 
 /* Call it before the operator signs these commands.  Two voters that each
  * restored the other would fork the log, so it refuses if this operator has

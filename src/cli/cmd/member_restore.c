@@ -166,7 +166,7 @@ static enum code dry_run(const struct restore *r, struct err *e)
 
 	if (rc != E_OK || (rc = check_present_key(r, &checked, e)) != E_OK)
 		return rc;
-	restoring_warn_forced(r->s, r->s->change->commands);
+	restoring_tell_log(r->s, r->s->change->commands);
 	if (r->a->form == FORM_JSON)
 		return output_pack(r->a, e, "{s:b, s:I, s:b}", "dry_run", true,
 		    "node", (json_int_t)r->lost->id, "seal_key_checked",

@@ -11,25 +11,45 @@
 
 #define NEWEST_HEAD "newest-head.json"
 
-/* All zeroes if there is none, or it is damaged. */
-static struct ca_head recall(const struct session *s)
+/* All zeroes if o is no head. */
+static struct ca_head head_of(const json_t *o)
 {
 	struct ca_head head = {0};
-	struct buf text = {0};
-	json_t *o = NULL;
 
-	if (s->dir[0] != '\0' &&
-	    datadir_get(s->dir, NEWEST_HEAD, &text, NULL) == E_OK)
-		o = json_loadb((const char *)text.p, text.len, 0, NULL);
 	if (hex_decode(head.root, sizeof(head.root), output_string(o, "root"),
 		NULL) == E_OK) {
 		head.index = output_number(o, "index");
 		head.tree_size = output_number(o, "tree_size");
 		head.time_ms = output_number(o, "time_ms");
 	}
+	return head;
+}
+
+static struct ca_head read_file(const struct session *s)
+{
+	struct ca_head head;
+	struct buf text = {0};
+	json_t *o = NULL;
+
+	if (s->dir[0] != '\0' &&
+	    datadir_get(s->dir, NEWEST_HEAD, &text, NULL) == E_OK)
+		o = json_loadb((const char *)text.p, text.len, 0, NULL);
+	head = head_of(o);
 	json_decref(o);
 	buf_free(&text);
 	return head;
+}
+
+/* Release 1.3 keeps a head only in trust.json, where any later one that a node
+ * shows replaces it. */
+static struct ca_head recall(const struct session *s)
+{
+	const struct ca_head own = read_file(s);
+	const struct ca_head other =
+	    head_of(json_object_get(s->kept, "signed"));
+
+	return other.time_ms > own.time_ms && other.index > own.index ? other
+								      : own;
 }
 
 static void keep(const struct session *s, const struct ca_head *head)
@@ -93,6 +113,8 @@ void newest_head_note(struct session *s, const struct ca_head *head)
 		    time_said(time, seen.time_ms / 1000));
 	if (rc == E_OK || rc == E_CONFLICT)
 		keep(s, head);
+	else if (read_file(s).index != seen.index)
+		keep(s, &seen);
 }
 
 enum code newest_head_check(
@@ -102,7 +124,7 @@ enum code newest_head_check(
 	uint64_t last = output_number(status, "last_index");
 	char time[32];
 
-	if (seen.tree_size == 0 && datadir_has(s->dir, NEWEST_HEAD))
+	if (read_file(s).tree_size == 0 && datadir_has(s->dir, NEWEST_HEAD))
 		return err_set(e, E_CONFLICT,
 		    "%.120s/" NEWEST_HEAD " cannot be read, so it is not known "
 		    "whether the volume of node %llu is an earlier copy that "

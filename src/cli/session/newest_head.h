@@ -7,7 +7,8 @@
 #include "cli/session/session.h"
 
 /* Keeps a verified head, if the directory can be written.  Warns if its log
- * does not go on from the one that was kept. */
+ * does not go on from the one that was kept.  Call it before trust.json gets
+ * that head. */
 void newest_head_note(struct session *s, const struct ca_head *head);
 /* E_CONFLICT if the log of the node with that GET /v1/status ends before the
  * head that was kept, or if that head cannot be read. */

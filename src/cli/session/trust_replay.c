@@ -314,8 +314,10 @@ static bool root_will_change(const struct ca_view *v)
 static enum code read_trust(
     struct session *s, const struct ca_view **out, struct err *e)
 {
+	struct ca_signed_head is;
 	json_t *head = NULL;
 	enum code rc = E_OK;
+	bool vouched;
 
 	if (s->supposed != NULL)
 		return ca_replay_view(s->supposed, out, e);
@@ -337,14 +339,12 @@ static enum code read_trust(
 			err_wrap(e, rc, "%s/root.pem", s->dir);
 	}
 	s->verified = rc == E_OK;
+	vouched = rc == E_OK && !s->unkept && vouches(head, *out, &is);
+	if (vouched)
+		newest_head_note(s, &is.head);
 	if (rc == E_OK && !s->unkept && !s->following)
 		rc = keep(s, *out, head, e);
 	if (rc == E_OK && !s->unkept && s->key != NULL) {
-		struct ca_signed_head is;
-		bool vouched = vouches(head, *out, &is);
-
-		if (vouched)
-			newest_head_note(s, &is.head);
 		servers_file_follow(s, *out, s->proved || vouched);
 		servers_expected_prune(s, *out);
 		if (s->following && root_will_change(*out))

@@ -75,7 +75,10 @@ check "only once" prints_no "$LOST" q audit
 # ---- From a survivor that was rolled back ----
 
 must "east's volume is copied" snapshots east
+cp -a admin admin.early
 must "a workload is revoked" revokes desk
+must "and the operator looks at the result" q issuer list
+cp -a admin admin.1.3 && rm admin.1.3/newest-head.json
 must "east's volume is rolled back" rolls_back east
 must "and west's is lost" node_kill west
 rm -r west
@@ -83,6 +86,11 @@ node_start east
 must "east is alone" wait_for 30 is_offline east
 expect 1 "a dry run refuses" 'log of node 1 ends at index.*earlier copy' q "${restore[@]}" --dry-run
 expect 1 "so does the restore" 'nothing is restored.*earlier copy.*--force' q "${restore[@]}"
+for try in first second; do
+	expect 1 "so does a directory of release 1.3, the $try time" 'earlier copy' q "${restore[@]}" --identity admin.1.3
+done
+expect 0 "one that has seen less says where the log ends" 'node 1, which ends at .*Repeat any revocation' \
+	q "${restore[@]}" --identity admin.early --dry-run
 mv admin/newest-head.json kept && echo damaged >admin/newest-head.json
 expect 1 "a damaged memory is not taken for none" 'newest-head.json cannot be read' q "${restore[@]}"
 mv kept admin/newest-head.json
