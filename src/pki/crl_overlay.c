@@ -73,3 +73,11 @@ bool crl_overlay_offline(const struct ca_view *v, struct span crls,
 	out->der = SPAN_EMPTY;
 	return false;
 }
+
+bool crl_overlay_published(const struct ca *ca, const struct ca_view *v,
+    struct span crls, const uint8_t issuer[CA_KEY_ID_LEN],
+    struct ca_offline_crl *out)
+{
+	(void)crl_overlay_offline(v, crls, issuer, out);
+	return out->der.len > 0 && ca_offline_crl_prevails(ca, v, out);
+}

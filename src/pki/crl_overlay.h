@@ -26,5 +26,9 @@ void crl_overlay_make(
  * it is newer than the logged one. */
 bool crl_overlay_offline(const struct ca_view *v, struct span crls,
     const uint8_t issuer[CA_KEY_ID_LEN], struct ca_offline_crl *out);
+/* The same.  True: it is published in place of the logged one. */
+bool crl_overlay_published(const struct ca *ca, const struct ca_view *v,
+    struct span crls, const uint8_t issuer[CA_KEY_ID_LEN],
+    struct ca_offline_crl *out);
 
 #endif

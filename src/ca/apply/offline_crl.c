@@ -182,13 +182,11 @@ enum code ca_offline_crl_judge(const struct ca *ca, const struct ca_view *v,
 
 /* ---- In the log ---- */
 
-/* E_OK: the entry is of a certificate that may be valid, and the state does not
- * revoke it.  Else E_NOTFOUND. */
-static enum code is_missed(const struct ca *ca, const uint8_t *issuer,
+/* E_OK: the entry is of a certificate that may be valid.  Else E_NOTFOUND. */
+static enum code is_alive(const struct ca *ca, const uint8_t *issuer,
     const struct ca_revoked *r, uint64_t until_s, bool *logged, struct err *e)
 {
 	struct record_row row;
-	struct ca_revoked had;
 	enum code rc = record_row_by_serial(
 	    ca, span_of(r->serial, CA_SERIAL_LEN), &row, e);
 
@@ -197,8 +195,18 @@ static enum code is_missed(const struct ca *ca, const uint8_t *issuer,
 		until_s = row.not_after_s;
 	else if (rc != E_NOTFOUND || ca->meta.level < CA_LEVEL_1_4)
 		return rc == E_OK ? E_NOTFOUND : rc;
-	if (until_s < ca->meta.time_ms / 1000)
-		return E_NOTFOUND;
+	return until_s < ca->meta.time_ms / 1000 ? E_NOTFOUND : E_OK;
+}
+
+/* The same, if the state does not revoke that certificate. */
+static enum code is_missed(const struct ca *ca, const uint8_t *issuer,
+    const struct ca_revoked *r, uint64_t until_s, bool *logged, struct err *e)
+{
+	struct ca_revoked had;
+	enum code rc = is_alive(ca, issuer, r, until_s, logged, e);
+
+	if (rc != E_OK)
+		return rc;
 	rc = ca_revoked_get(ca, issuer, r->serial, &had, e);
 	return rc == E_OK ? E_NOTFOUND : rc == E_NOTFOUND ? E_OK : rc;
 }
@@ -221,21 +229,28 @@ enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 	return E_OK;
 }
 
-/* E_OK with all of its entries, which the caller frees also otherwise.  The
- * CRL must have one of the numbers that a restore has skipped. */
-static enum code read_missed(const struct ca *ca, const struct ca_view *v,
-    const struct ca_offline_crl *crl, struct crl_rows *rows, struct err *e)
+/* Is it a lost node's CRL, which the log has passed?  It then has one of the
+ * numbers that the restore has skipped. */
+static bool is_passed(const struct ca_view *v, const struct ca_offline_crl *crl)
 {
 	const struct ca_crl *logged = ca_view_crl(v, crl->issuer->key_id);
 	const struct ca_node *owner = ca_view_node(v, crl->issuer->node);
+
+	return v->level >= CA_LEVEL_1_4 && owner != NULL &&
+	       owner->heir_of != 0 && crl->facts.number <= logged->skipped &&
+	       crl->facts.number < logged->number &&
+	       crl->facts.next_s <= logged->next_s &&
+	       crl->facts.entries <= CA_OFFLINE_CRL_ROWS_MAX;
+}
+
+/* E_OK with all of its entries, which the caller frees also otherwise. */
+static enum code read_missed(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl, struct crl_rows *rows, struct err *e)
+{
 	enum code rc;
 	bool unused;
 
-	if (v->level < CA_LEVEL_1_4 || owner == NULL || owner->heir_of == 0 ||
-	    crl->facts.number > logged->skipped ||
-	    crl->facts.number >= logged->number ||
-	    crl->facts.next_s > logged->next_s ||
-	    crl->facts.entries > CA_OFFLINE_CRL_ROWS_MAX)
+	if (!is_passed(v, crl))
 		return E_NOTFOUND;
 	if ((rc = ca_crl_add_entries(ca, crl->tbs, rows, e)) != E_OK)
 		return rc;
@@ -246,7 +261,39 @@ static enum code read_missed(const struct ca *ca, const struct ca_view *v,
 	return rc;
 }
 
-/* After an error, the CRL is kept for another look. */
+/* E_OK: the log's signed CRL lacks a certificate that may be valid. */
+static enum code find_unlisted(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl, struct err *e)
+{
+	const uint8_t *issuer = crl->issuer->key_id;
+	struct crl_rows rows = {0}, listed = {0};
+	enum code rc = ca_crl_add_entries(ca, crl->tbs, &rows, e);
+	bool unused;
+
+	if (rc == E_OK)
+		rc = ca_crl_add_signed(ca, ca_view_crl(v, issuer), &listed, e);
+	if (rc == E_OK)
+		rc = E_NOTFOUND;
+	for (size_t i = 0; i < rows.n && rc == E_NOTFOUND; i++)
+		if (crl_rows_find(&listed, rows.v[i].serial) == NULL)
+			rc = is_alive(ca, issuer, &rows.v[i], crl->facts.next_s,
+			    &unused, e);
+	free(rows.v);
+	free(listed.v);
+	return rc;
+}
+
+/* After an error, the CRL stays in force for another look. */
+bool ca_offline_crl_prevails(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl)
+{
+	return crl->facts.number >
+		   ca_view_crl(v, crl->issuer->key_id)->number ||
+	       (is_passed(v, crl) &&
+		   find_unlisted(ca, v, crl, NULL) != E_NOTFOUND);
+}
+
+/* After an error, the CRL is proposed for another look. */
 bool ca_offline_crl_is_missed(const struct ca *ca, const struct ca_view *v,
     const struct ca_offline_crl *crl)
 {

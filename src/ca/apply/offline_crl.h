@@ -25,6 +25,11 @@ enum code ca_offline_crl_judge(const struct ca *ca, const struct ca_view *v,
     const struct ca_offline_crl *crl, const struct ca_offline_crl *held,
     uint64_t now_s, struct err *e) MUST_CHECK;
 
+/* Does a node that holds this CRL publish it in place of the logged one?  It
+ * does if the CRL is newer.  From level 10 it also does with a lost node's CRL,
+ * until the heir has signed one with all of its entries. */
+bool ca_offline_crl_prevails(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl);
 /* Level 10: has the log passed this CRL by without one of its revocations?  It
  * can do so when an heir signs before the CRL reaches the log. */
 bool ca_offline_crl_is_missed(const struct ca *ca, const struct ca_view *v,

@@ -246,7 +246,7 @@ enum code published_crl(const struct ca *ca, const struct ca_view *v,
 
 	if (c == NULL || c->number == 0)
 		return err_set(e, E_NOTFOUND, "this issuer has no CRL yet");
-	if (crl_overlay_offline(v, v->held_crls, issuer, &held))
+	if (crl_overlay_published(ca, v, v->held_crls, issuer, &held))
 		return buf_add_span(out, held.der) ? E_OK : err_nomem(e);
 	rc = ca_crl_tbs(ca, issuer, c->number, &tbs, e);
 	if (rc == E_NOTFOUND)

@@ -241,7 +241,7 @@ static bool is_open(struct node *n, const struct ca_issuer *is)
 static void add_edition(json_t *o, const struct node *n, const struct ca_crl *c)
 {
 	struct ca_offline_crl held;
-	bool holds = offline_crls_find(n, c->issuer, &held);
+	bool holds = offline_crls_published(n, c->issuer, &held);
 	uint8_t sum[SHA256_LEN];
 
 	if (holds)

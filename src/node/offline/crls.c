@@ -40,6 +40,13 @@ bool offline_crls_find(const struct node *n,
 	    n->view, buf_span(&n->offline.crls.ders), issuer, out);
 }
 
+bool offline_crls_published(const struct node *n,
+    const uint8_t issuer[CA_KEY_ID_LEN], struct ca_offline_crl *out)
+{
+	return crl_overlay_published(
+	    n->ca, n->view, buf_span(&n->offline.crls.ders), issuer, out);
+}
+
 void offline_crls_copy_all(void *ctx, struct buf *out)
 {
 	struct node *n = ctx;
@@ -85,9 +92,8 @@ static struct span kept_for(const struct node *n, const struct ca_crl *logged)
 	if (newer && !offline_crls_are_own(n, held.issuer) &&
 	    logged->this_s > held.facts.this_s)
 		return SPAN_EMPTY;
-	return newer ||
-		       logged->signed_index > store_durable_applied(n->store) ||
-		       ca_offline_crl_is_missed(n->ca, n->view, &held)
+	return logged->signed_index > store_durable_applied(n->store) ||
+		       ca_offline_crl_prevails(n->ca, n->view, &held)
 		   ? held.der
 		   : SPAN_EMPTY;
 }
@@ -138,9 +144,11 @@ enum code offline_crls_add(struct node *n, struct span der, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
-	rc = ca_offline_crl_judge(n->ca, n->view, &crl,
-	    offline_crls_find(n, crl.issuer->key_id, &held) ? &held : NULL,
-	    now_s, e);
+	if (!offline_crls_find(n, crl.issuer->key_id, &held))
+		rc = ca_offline_crl_judge(n->ca, n->view, &crl, NULL, now_s, e);
+	if (rc == E_OK && offline_crls_published(n, crl.issuer->key_id, &held))
+		rc =
+		    ca_offline_crl_judge(n->ca, n->view, &crl, &held, now_s, e);
 	if (rc != E_OK || (rc = revise(n, &crl, e)) != E_OK)
 		return rc;
 	log_event(EV_offline_crl, "issuer=%.*s number=%llu entries=%llu",

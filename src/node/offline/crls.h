@@ -22,8 +22,12 @@ enum code offline_crls_load(struct node *n, struct err *e) MUST_CHECK;
 
 /* Does this node sign that issuer's CRLs? */
 bool offline_crls_are_own(const struct node *n, const struct ca_issuer *is);
-/* *out borrows until the CRLs or the view change.  False: none is held. */
+/* *out borrows until the CRLs or the view change.  False: none is held
+ * that is newer than the logged one. */
 bool offline_crls_find(const struct node *n,
+    const uint8_t issuer[CA_KEY_ID_LEN], struct ca_offline_crl *out);
+/* The same.  False: this node publishes the logged CRL. */
+bool offline_crls_published(const struct node *n,
     const uint8_t issuer[CA_KEY_ID_LEN], struct ca_offline_crl *out);
 /* Verifies a CRL, and holds it once it is durable.
  * Errors: as ca_offline_crl_read and ca_offline_crl_judge; E_IO. */

@@ -116,8 +116,9 @@ static enum code update_crl(struct node *n, const struct ca_issuer *is,
 	const struct crl_rows revoked = preview_of(n, is->key_id);
 	struct ca_offline_crl held;
 	struct crl_rows rows = {0};
-	bool holds = offline_crls_find(n, is->key_id, &held);
-	const struct ca_crl *last = holds ? &held.facts : logged;
+	bool holds = offline_crls_published(n, is->key_id, &held);
+	const struct ca_crl *last =
+	    holds && held.facts.number > logged->number ? &held.facts : logged;
 	enum code rc =
 	    holds ? ca_crl_add_entries(n->ca, held.tbs, &rows, e) : E_OK;
 

@@ -44,7 +44,7 @@ enum code lacking_rows(const struct node *n, const struct ca_crl *c,
 	struct ca_offline_crl held;
 
 	return rows_missing(n, c,
-	    offline_crls_find(n, c->issuer, &held) ? &held : NULL, out, e);
+	    offline_crls_published(n, c->issuer, &held) ? &held : NULL, out, e);
 }
 
 enum code lacking_in_log(const struct node *n, const struct ca_crl *c,

@@ -241,7 +241,7 @@ static enum code add_listed(const struct node *n, const struct ca_crl *c,
 {
 	struct ca_offline_crl held;
 	struct previewed *p = &all->issuers[all->n];
-	bool holds = offline_crls_find(n, c->issuer, &held);
+	bool holds = offline_crls_published(n, c->issuer, &held);
 
 	if (!holds && !is_logged_offline(n, c))
 		return E_OK;

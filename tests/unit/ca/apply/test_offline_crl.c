@@ -512,6 +512,15 @@ TEST(from_level_10_an_heir_keeps_the_entries_that_have_no_record)
 	}
 }
 
+static bool prevails(const struct ca_entry *entry)
+{
+	struct ca_offline_crl crl;
+
+	MUST(ca_offline_crl_read(
+	    &w.ca->crypto, view(), entry->u.offline_crl, now_s(), &crl, &err));
+	return ca_offline_crl_prevails(w.ca, view(), &crl);
+}
+
 TEST(from_level_10_a_crl_that_comes_after_the_heirs_first_still_revokes)
 {
 	for (uint32_t level = CA_LEVEL_1_3; level <= CA_LEVEL_1_4; level++) {
@@ -523,10 +532,14 @@ TEST(from_level_10_a_crl_that_comes_after_the_heirs_first_still_revokes)
 		begin();
 		list(leaf);
 		crl = signed_draft();
+		assert_true(prevails(crl));
 		heir_signs_crl();
+		assert_int_equal(prevails(crl), takes);
 		ENTRY(crl, 0, takes ? CA_OK : CA_REPEATED, "");
 		ENTRY(crl, 0, CA_REPEATED, "");
+		assert_int_equal(prevails(crl), takes);
 		heir_signs_crl();
+		assert_false(prevails(crl));
 		assert_int_equal(is_listed(leaf), takes);
 	}
 }
