@@ -59,8 +59,9 @@ jobs:
     container:
       # Debian 12, whose package names the Makefile installs, with git, make and Rust.
       image: rust:1-bookworm
-      # Some tests make network namespaces and mount file systems.
-      options: --privileged --init
+      # Some tests make network namespaces and mount file systems.  containerd's overlays
+      # cannot lie on the container's own, so /tmp is a volume.
+      options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
         with:
@@ -80,4 +81,7 @@ jobs:
           node-version: 20
       - run: rustup component add rustfmt clippy
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # A cgroup that has processes cannot give its controllers to a kubelet's.
+      - if: matrix.lane == 'mesh-full'
+        run: mkdir /sys/fs/cgroup/init && { xargs -rn1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/init/cgroup.procs || true; }
       - run: make test-all LANE=${{ matrix.lane }}
