@@ -8,3 +8,5 @@ metadata:
   namespace: istio-system
   annotations:
     kustomize.toolkit.fluxcd.io/ssa: IfNotPresent
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false

@@ -91,6 +91,14 @@ for how in --force '--server-side --force-conflicts'; do
 done
 expect 6 "apply runs again" 'let your GitOps controller sync' prod
 same "neither object has changed" "$before" "$(others_objects)"
+annotated() { istio get "$1" -o json | holds --arg key "$2" '.metadata.annotations[$key] | test("^disabled$|Prune=false")'; } # object key
+must "Flux has synced the namespace" istio label namespace/istio-system kustomize.toolkit.fluxcd.io/name=infra
+must "and Argo CD the Secret" istio annotate secret/istiod-tls argocd.argoproj.io/tracking-id=infra
+expect 6 "apply protects them" 'keep the GitOps controller from pruning the Namespace istio-system' prod
+check "from Flux" annotated namespace/istio-system kustomize.toolkit.fluxcd.io/prune
+check "and from Argo CD" annotated secret/istiod-tls argocd.argoproj.io/sync-options
+expect 6 "and does so only once" 'let your GitOps controller sync' prod
+check "as its output shows" no_match pruning "$T/said"
 
 values=$T/reader/prod/rendered/prod/values/quorate.yaml
 printf '<<<<<<< ours\n[\n' >>"$values"

@@ -36,6 +36,32 @@ static enum code compare_size(
 	return rc;
 }
 
+/* A controller prunes what it has synced once that has left Git, and asks the
+ * live object whether it may. */
+static enum code keep_from_pruning(struct install *in, const struct site *s,
+    const struct kubectl *k, const char *kind, const char *name, struct err *e)
+{
+	const char *const words[] = {
+	    kind, name, "--output=jsonpath={.metadata}", NULL};
+	struct buf text = {0};
+	enum code rc = kubectl_read(k, words, &text, e);
+	json_t *live = json_loadb((const char *)text.p, text.len, 0, NULL);
+	const char *annotation;
+
+	if (rc == E_OK && live == NULL)
+		rc = err_set(e, E_UNAVAILABLE, "kubectl get %s %s: not JSON",
+		    kind, name);
+	annotation = objects_lacking_annotation(live);
+	if (rc == E_OK && annotation != NULL &&
+	    install_do(in,
+		"%s: keep the GitOps controller from pruning the %s %s",
+		s->n->name, kind, name))
+		rc = kubectl_annotate(k, kind, name, annotation, e);
+	json_decref(live);
+	buf_free(&text);
+	return rc;
+}
+
 static enum code create_missing(
     struct install *in, struct site *s, json_t *object, struct err *e)
 {
@@ -48,6 +74,8 @@ static enum code create_missing(
 	bool is = false;
 	enum code rc = site_has(&k, kind, name, &is, e);
 
+	if (rc == E_OK && is && in->f->install.gitops)
+		rc = keep_from_pruning(in, s, &k, kind, name, e);
 	if (rc != E_OK || is)
 		return rc == E_OK && strcmp(kind, "PersistentVolumeClaim") == 0
 			   ? compare_size(in, s, name, e)

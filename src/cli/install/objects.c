@@ -140,15 +140,37 @@ json_t *objects_istiod_values(
 
 /* ---- Objects ---- */
 
+#define FLUX_PRUNE "kustomize.toolkit.fluxcd.io/prune"
+#define ARGO_OPTIONS "argocd.argoproj.io/sync-options"
+#define ARGO_KEEP "Prune=false,Delete=false"
+
 /* No GitOps controller may prune it: the node or its volume would go with it.
  */
 static json_t *kept(const char *kind, const char *ns, const char *name)
 {
 	return json_pack("{s:s, s:s, s:{s:s, s:s*, s:{s:s, s:s}}}",
 	    "apiVersion", "v1", "kind", kind, "metadata", "name", name,
-	    "namespace", ns, "annotations", "kustomize.toolkit.fluxcd.io/prune",
-	    "disabled", "argocd.argoproj.io/sync-options",
-	    "Prune=false,Delete=false");
+	    "namespace", ns, "annotations", FLUX_PRUNE, "disabled",
+	    ARGO_OPTIONS, ARGO_KEEP);
+}
+
+/* Argo CD tracks by annotation, or before version 3 by label. */
+const char *objects_lacking_annotation(const json_t *metadata)
+{
+	const json_t *labels = json_object_get(metadata, "labels");
+	const json_t *has = json_object_get(metadata, "annotations");
+
+	if (json_object_get(labels, "kustomize.toolkit.fluxcd.io/name") != NULL)
+		return json_object_get(has, FLUX_PRUNE) == NULL ? FLUX_PRUNE
+			   "=disabled"
+								: NULL;
+	return (json_object_get(has, "argocd.argoproj.io/tracking-id") !=
+		       NULL ||
+		   json_object_get(labels, "app.kubernetes.io/instance") !=
+		       NULL) &&
+		       json_object_get(has, ARGO_OPTIONS) == NULL
+		   ? ARGO_OPTIONS "=" ARGO_KEEP
+		   : NULL;
 }
 
 /* Flux would otherwise remove the labels that kubectl has put on it. */

@@ -25,6 +25,9 @@ json_t *objects_istiod_values(
  * replace them. */
 json_t *objects_base(const struct domain_file *f, const struct domain_node *n);
 json_t *objects_own_namespace(void);
+/* KEY=VALUE of the annotation without which the GitOps controller that has
+ * synced a live object may prune it; or NULL. */
+const char *objects_lacking_annotation(const json_t *metadata);
 /* Flux's HelmRelease for the chart. */
 json_t *objects_helm_release(
     const struct domain_file *f, const struct domain_node *n);

@@ -234,10 +234,20 @@ enum code kubectl_patch(const struct kubectl *k, const char *kind,
 	return call(k, verb, NULL, e);
 }
 
+/* Flux removes the fields of any manager whose name begins with kubectl. */
+enum code kubectl_annotate(const struct kubectl *k, const char *kind,
+    const char *name, const char *annotation, struct err *e)
+{
+	const char *const verb[] = {"annotate", kind, name, FOR_REAL,
+	    "--overwrite=true", "--field-manager=quorate", annotation, NULL};
+
+	return call(k, verb, NULL, e);
+}
+
 /* ---- Authorization ---- */
 
 /* No binding names this account, so it has only what every pod has. */
-static char *review_of(const char *ns)
+static char *review_of(const char *ns, const char *right)
 {
 	json_t *review = json_pack("{s:s, s:s, s:{s:s, s:[s, s], "
 				   "s:{s:s, s:s, s:s}}}",
@@ -245,7 +255,7 @@ static char *review_of(const char *ns)
 	    "SubjectAccessReview", "spec", "user",
 	    "system:serviceaccount:quorate-rbac-check:any-pod", "groups",
 	    "system:serviceaccounts", "system:authenticated",
-	    "resourceAttributes", "verb", "get", "resource", "secrets",
+	    "resourceAttributes", "verb", right, "resource", "secrets",
 	    "namespace", ns);
 	char *text = json_dumps(review, JSON_COMPACT);
 
@@ -253,15 +263,15 @@ static char *review_of(const char *ns)
 	return text;
 }
 
-enum kubectl_access kubectl_check_access(
-    const struct kubectl *k, struct err *why)
+static enum kubectl_access check_right(
+    const struct kubectl *k, const char *right, struct err *why)
 {
 	/* To validate it, kubectl would need to list the CRDs. */
 	const char *verb[] = {"create", "--filename=-", FOR_REAL,
 	    "--save-config=false", "--validate=false",
 	    "--output=jsonpath={.status.allowed}", NULL};
 	enum kubectl_access access = ACCESS_UNKNOWN;
-	char *review = review_of(k->ns);
+	char *review = review_of(k->ns, right);
 	struct buf said = {0};
 	struct kubectl_process p = {
 	    .input = span_str(review != NULL ? review : ""), .out = &said};
@@ -284,6 +294,17 @@ enum kubectl_access kubectl_check_access(
 	buf_free(&said);
 	free(review);
 	return access;
+}
+
+/* Each of these verbs returns the data of a Secret. */
+enum kubectl_access kubectl_check_access(
+    const struct kubectl *k, struct err *why)
+{
+	enum kubectl_access access = check_right(k, "get", why);
+
+	if (access == ACCESS_CLOSED)
+		access = check_right(k, "list", why);
+	return access == ACCESS_CLOSED ? check_right(k, "watch", why) : access;
 }
 
 /* ---- Programs in a pod ---- */

@@ -40,6 +40,9 @@ enum code kubectl_replace(
 /* patch: a JSON merge patch, which other users of this machine can see. */
 enum code kubectl_patch(const struct kubectl *k, const char *kind,
     const char *name, const char *patch, struct err *e) MUST_CHECK;
+/* annotation: KEY=VALUE. */
+enum code kubectl_annotate(const struct kubectl *k, const char *kind,
+    const char *name, const char *annotation, struct err *e) MUST_CHECK;
 
 /* May every pod read the Secrets of k->ns, as in a cluster without RBAC? */
 enum kubectl_access {

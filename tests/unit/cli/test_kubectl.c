@@ -376,6 +376,8 @@ TEST(only_the_api_servers_no_means_that_pods_are_kept_from_the_secrets)
 		enum kubectl_access is;
 	} rows[] = {{"printf false", ACCESS_CLOSED},
 	    {"printf true", ACCESS_OPEN}, {":", ACCESS_UNKNOWN},
+	    {"grep -q '\"list\"' && printf true || printf false", ACCESS_OPEN},
+	    {"grep -q '\"watch\"' && printf true || printf false", ACCESS_OPEN},
 	    {"printf false; exit 1", ACCESS_UNKNOWN},
 	    {"echo 403 Forbidden, says a proxy >&2; exit 1", ACCESS_UNKNOWN},
 	    {"echo 'forbidden: User \"a\" cannot create resource "
