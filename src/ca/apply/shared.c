@@ -91,7 +91,7 @@ struct ca_holders ca_shared_holders(
 {
 	const struct ca_custody *c = ca_custody_of(v, is);
 	struct ca_holders h = {0};
-	size_t voters = 0, issuing = 0, chosen = 0;
+	size_t voters = 0, issuing = 0, chosen = 0, suspended = 0;
 
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		const struct ca_node *n = &v->nodes[i];
@@ -99,6 +99,9 @@ struct ca_holders ca_shared_holders(
 		bool holds = ca_shared_holds(v, is, n->id);
 
 		voters += votes;
+		suspended += n->has_issuer &&
+			     ca_log_grants(v, n->id, CA_IS_MEMBER) &&
+			     !ca_log_grants(v, n->id, CA_IS_TRUSTED);
 		issuing += votes && n->has_issuer;
 		chosen += votes && ca_custody_names(c, n);
 		h.members += holds;
@@ -106,8 +109,7 @@ struct ca_holders ca_shared_holders(
 	}
 	h.needed = issuing == 2 && voters == 2 ? 2 : (voters + 1) / 2;
 	/* A suspension must not stop the holders that are left. */
-	if (v->level >= CA_LEVEL_1_4 && v->suspended.n > 0 && issuing > 0 &&
-	    issuing < h.needed)
+	if (suspended > 0 && issuing > 0 && issuing < h.needed)
 		h.needed = issuing;
 	if (c->clusters_n > 0 && chosen < h.needed)
 		h.needed = chosen > 0 ? chosen : 1;

@@ -347,6 +347,8 @@ TEST(a_suspension_does_not_stop_the_shared_issuer)
 	assert_int_equal(ca_shared_holders(view(), issuer(SHARED)).needed, 2);
 	COMMAND(cmd_suspend(), c.u.suspend.nodes[0] = 2, CA_OK, "");
 	assert_int_equal(ca_shared_holders(view(), issuer(SHARED)).needed, 1);
+	ORDER(cmd_remove_node(2));
+	assert_int_equal(ca_shared_holders(view(), issuer(SHARED)).needed, 2);
 }
 
 /* ---- A witness node ---- */
