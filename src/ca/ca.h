@@ -497,8 +497,8 @@ void ca_series_end(struct ca_series *s);
 enum code ca_replay_suppose_all(struct ca_replay *r,
     const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 /* The same for a preview.  It also takes a suspension, and an issuer's
- * revocation whose CRL the root has not signed yet.  It skips other commands
- * that change no trust. */
+ * revocation or a step of a root rotation that the root has not signed yet.  It
+ * skips other commands that change no trust. */
 enum code ca_replay_foresee(struct ca_replay *r,
     const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 /* The same.  *changes: the trust configuration is different afterwards. */
@@ -539,6 +539,8 @@ enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 /* Is a next one made of this issuer?  Not before it begins, nor once it is
  * revoked or has expired, and a delegated one has one for life. */
 bool ca_crl_goes_on(const struct ca_issuer *is, uint64_t now_s);
+/* It has as many entries as a CRL can have, and so may omit some. */
+bool ca_crl_is_full(const struct ca_crl *c);
 /* Does the mesh look at it?  No more a day after its issuer has expired, or
  * once it has expired for good, and never at a shared issuer's. */
 bool ca_crl_counts(

@@ -545,6 +545,12 @@ admin_fn trust_delegate, trust_retire_issuer, trust_revoke_issuer,
 /* As trust_revoke_issuer without the root's CRL.  Only for a preview. */
 enum code trust_foresee_revocation(struct ca *ca, const struct ca_admin *c,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* Does the command replace the root, or remove its other root? */
+bool roots_is_step(const struct ca_view *v, const struct ca_admin *c);
+/* Such a step without the root's signature and the wait.  Only for a preview.
+ */
+enum code roots_foresee_step(struct ca *ca, const struct ca_admin *c,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 /* Does that root's CRL list each issuer that was revoked and would live? */
 bool root_crl_lists(const struct ca *ca, const struct ca_view *v,
     struct span crl, struct span root, struct ca_result *out);

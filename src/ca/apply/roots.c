@@ -227,24 +227,45 @@ static enum code put_upstream(struct ca *ca, const struct ca_view *v,
 		   : E_OK;
 }
 
-enum code trust_set_root(struct ca *ca, const struct ca_view *v,
-    const struct ca_admin *c, struct ca_result *out, struct err *e)
+static enum code take_over(struct ca *ca, const struct ca_view *v,
+    const struct ca_bundle *next, struct span crl, struct err *e)
 {
-	const struct ca_next_root *r = &c->u.set_root;
-	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
-	struct ca_bundle last = {.trust_domain = v->trust_domain,
+	const struct ca_bundle last = {.trust_domain = v->trust_domain,
 	    .certs = {v->root_cert},
 	    .certs_n = 1,
 	    .crls = {v->root_crl},
 	    .crls_n = 1,
 	    .of = CA_BUNDLE_LAST,
 	    .upstream = v->upstream,
+	    .cross = next->cross,
+	    .sequence = next->sequence + 1,
 	    .changed_ms = ca->meta.time_ms};
 	enum code rc;
 
-	if (b == NULL || b->certs_n == 0 || b->of != CA_BUNDLE_NEXT)
-		return refuse(out, CA_CONFLICT,
-		    "no next root is registered yet; run quorate root rotate");
+	if ((rc = put_roots(ca, v, next->certs[0], e)) != E_OK ||
+	    (rc = put_upstream(ca, v, next, e)) != E_OK ||
+	    (rc = put_meta(ca, META_ROOT_CERT, next->certs[0], e)) != E_OK ||
+	    (rc = put_meta(ca, META_ROOT_CRL, crl, e)) != E_OK)
+		return rc;
+	return put_bundle(ca, &last, e);
+}
+
+static bool is_announced(const struct ca_bundle *b, struct ca_result *out)
+{
+	return (b != NULL && b->certs_n > 0 && b->of == CA_BUNDLE_NEXT) ||
+	       forbid(out, CA_CONFLICT,
+		   "no next root is registered yet; run quorate root rotate");
+}
+
+enum code trust_set_root(struct ca *ca, const struct ca_view *v,
+    const struct ca_admin *c, struct ca_result *out, struct err *e)
+{
+	const struct ca_next_root *r = &c->u.set_root;
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+	enum code rc;
+
+	if (!is_announced(b, out))
+		return E_OK;
 	if (b->upstream.certs_n > 0 &&
 	    b->upstream.not_after_s < ca->meta.time_ms / 1000)
 		return refuse(out, CA_EXPIRED,
@@ -256,14 +277,39 @@ enum code trust_set_root(struct ca *ca, const struct ca_view *v,
 	if (rc != E_OK || refused(out) ||
 	    !root_crl_lists(ca, v, r->crl, b->certs[0], out))
 		return rc;
-	last.cross = b->cross;
-	last.sequence = b->sequence + 1;
-	if ((rc = put_roots(ca, v, b->certs[0], e)) != E_OK ||
-	    (rc = put_upstream(ca, v, b, e)) != E_OK ||
-	    (rc = put_meta(ca, META_ROOT_CERT, b->certs[0], e)) != E_OK ||
-	    (rc = put_meta(ca, META_ROOT_CRL, r->crl, e)) != E_OK)
+	return take_over(ca, v, b, r->crl, e);
+}
+
+bool roots_is_step(const struct ca_view *v, const struct ca_admin *c)
+{
+	return c->kind == CA_ADMIN_SET_ROOT ||
+	       (c->kind == CA_ADMIN_SET_TRUST_BUNDLE &&
+		   c->u.set_trust_bundle.certs_n == 0 &&
+		   span_eq(
+		       c->u.set_trust_bundle.trust_domain, v->trust_domain));
+}
+
+enum code roots_foresee_step(struct ca *ca, const struct ca_admin *c,
+    struct ca_result *out, struct err *e)
+{
+	const struct ca_bundle *own;
+	const struct ca_view *v;
+	struct ca_view *held;
+	enum code rc = view_current(ca, &v, e);
+
+	if (rc != E_OK)
 		return rc;
-	return put_bundle(ca, &last, e);
+	held = ca_view_ref(ca->view);
+	own = ca_view_bundle(v, v->trust_domain);
+	if (c->kind != CA_ADMIN_SET_ROOT)
+		rc = put_bundle(ca,
+		    &(struct ca_bundle){.trust_domain = v->trust_domain,
+			.changed_ms = ca->meta.time_ms},
+		    e);
+	else if (is_announced(own, out))
+		rc = take_over(ca, v, own, own->crls[0], e);
+	ca_view_unref(held);
+	return rc;
 }
 
 /* ---- It vouches for the issuers ---- */

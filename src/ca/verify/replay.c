@@ -264,12 +264,19 @@ enum code ca_replay_foresee(struct ca_replay *r,
     const struct ca_admin *commands, size_t n, struct err *e)
 {
 	struct ca_series s = {0};
-	enum code rc = E_OK;
+	const struct ca_view *v;
+	struct ca_view *first;
+	enum code rc = ca_replay_view(r, &v, e);
 
+	if (rc != E_OK)
+		return rc;
+	first = ca_view_ref(r->ca->view);
 	for (const struct ca_admin *c = commands;
 	     rc == E_OK && c < commands + n; c++) {
 		if (c->kind == CA_ADMIN_SUSPEND)
 			rc = suppose_by(r, admin_run, c, e);
+		else if (roots_is_step(first, c))
+			rc = suppose_by(r, roots_foresee_step, c, e);
 		else if (c->kind == CA_ADMIN_REVOKE_ISSUER &&
 			 c->u.revoke_issuer.root_crl.len == 0)
 			rc = suppose_by(r, trust_foresee_revocation, c, e);
@@ -277,6 +284,7 @@ enum code ca_replay_foresee(struct ca_replay *r,
 			rc = ca_replay_suppose_next(r, &s, c, e);
 	}
 	ca_series_end(&s);
+	ca_view_unref(first);
 	return rc;
 }
 

@@ -449,28 +449,20 @@ static bool has_delegate(const struct ca_view *v, uint64_t before_ms)
 	return false;
 }
 
-static enum code count_bundle(struct cutoff *out, struct session *s,
-    const struct ca_view *v, const struct ca_bundle *b, struct err *e)
+static enum code count_last_root(struct cutoff *out, struct session *s,
+    const struct ca_view *v, uint64_t step_ms, struct err *e)
 {
-	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
-	struct reading q = {.found = out, .dropping = v};
+	struct reading q = {.found = out, .dropping = v, .before_ms = step_ms};
 
-	if (b->certs_n > 0 || !span_eq(b->trust_domain, v->trust_domain) ||
-	    own == NULL || own->certs_n == 0 || own->of != CA_BUNDLE_LAST)
-		return E_OK;
-	out->delegated = has_delegate(v, own->changed_ms);
-	q.before_ms = own->changed_ms;
+	out->delegated = has_delegate(v, step_ms);
 	return read_pods(&q, s, e);
 }
 
 static enum code count_takeover(struct cutoff *out, struct session *s,
-    const struct ca_view *v, struct err *e)
+    const struct ca_view *v, const struct ca_bundle *next, struct err *e)
 {
-	const struct ca_bundle *next = ca_view_bundle(v, v->trust_domain);
 	struct reading q = {.found = out};
 
-	if (next == NULL || next->of != CA_BUNDLE_NEXT)
-		return E_OK;
 	out->delegated = has_delegate(v, UINT64_MAX);
 	out->applies |= out->delegated;
 	q.before_ms = pki_lacks_new_root_before_ms(v, next->changed_ms);
@@ -479,6 +471,23 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 		return E_OK;
 	out->effect = CUTOFF_LACKS_ROOT;
 	return read_pods(&q, s, e);
+}
+
+static enum code count_roots(struct cutoff *out, struct session *s,
+    const struct foresight *f, struct err *e)
+{
+	const struct ca_bundle *had =
+	    ca_view_bundle(f->was, f->was->trust_domain);
+	const struct ca_bundle *has =
+	    ca_view_bundle(f->is, f->is->trust_domain);
+	const bool takes_over = !span_eq(f->was->root_cert, f->is->root_cert);
+
+	if (had == NULL || had->certs_n == 0)
+		return E_OK;
+	if (has->certs_n == 0 && (takes_over || had->of == CA_BUNDLE_LAST))
+		return count_last_root(out, s, f->was,
+		    takes_over ? clock_unix_ms() : had->changed_ms, e);
+	return takes_over ? count_takeover(out, s, f->was, had, e) : E_OK;
 }
 
 static bool takes_tokens(const struct ca_view *v, const struct ca_cluster *c)
@@ -508,25 +517,13 @@ static enum code count_cluster(struct cutoff *out, struct session *s,
 	    &q, s, &(struct ca_select){.cluster = had->name}, e);
 }
 
-/* The preview of such a step has no signature of the root key to apply. */
-static bool is_root_step(const struct ca_view *v, const struct ca_admin *c)
-{
-	return c->kind == CA_ADMIN_SET_ROOT ||
-	       (c->kind == CA_ADMIN_SET_TRUST_BUNDLE &&
-		   c->u.set_trust_bundle.certs_n == 0 &&
-		   span_eq(
-		       c->u.set_trust_bundle.trust_domain, v->trust_domain));
-}
-
-/* f->is stays NULL if the commands are revocations or a step of a rotation. */
+/* f->is stays NULL if the commands are revocations of certificates. */
 static enum code count_stopped(struct cutoff *out, struct foresight *f,
     struct session *s, const struct cutoff_order *o, struct err *e)
 {
 	const struct ca_admin *commands = o->commands, *c,
 			      *end = commands + o->n;
 	const size_t n = o->n;
-	const struct ca_view *v;
-	bool rotates = false;
 	enum code rc = E_OK;
 
 	out->by_rule = n == 1 && commands->kind == CA_ADMIN_REVOKE &&
@@ -536,20 +533,13 @@ static enum code count_stopped(struct cutoff *out, struct foresight *f,
 		if (c->kind == CA_ADMIN_REVOKE &&
 		    (out->by_rule || !scope_is_kind(c->u.revoke.by)))
 			rc = count_revocation(out, s, &c->u.revoke, e);
-	if (n == 0 || (!ca_changes_trust(commands->kind) &&
-			  commands->kind != CA_ADMIN_SUSPEND))
+	if (rc != E_OK || n == 0 ||
+	    (!ca_changes_trust(commands->kind) &&
+		commands->kind != CA_ADMIN_SUSPEND))
 		return rc;
-	for (c = commands; rc == E_OK && c < end; c++) {
-		if ((rc = session_seen(s, &v, e)) != E_OK ||
-		    !is_root_step(v, c))
-			continue;
-		rotates = true;
-		rc = c->kind == CA_ADMIN_SET_ROOT
-			 ? count_takeover(out, s, v, e)
-			 : count_bundle(out, s, v, &c->u.set_trust_bundle, e);
-	}
-	if (rc != E_OK || rotates ||
-	    (rc = foresight_make(f, s, commands, n, o->decided_on, e)) != E_OK)
+	if ((rc = foresight_make(f, s, commands, n, o->decided_on, e)) !=
+		E_OK ||
+	    (rc = count_roots(out, s, f, e)) != E_OK)
 		return rc;
 	return count_issuers(out, s, &(struct ending){f, commands, n}, e);
 }
@@ -590,17 +580,12 @@ static void tell_count(FILE *f, struct session *s, const struct cutoff *c,
     const struct ca_admin *command, enum cutoff_telling telling,
     const struct err *why)
 {
-	if (why != NULL) {
-		(void)fputs(
-		    "It is not known which certificates would stop working: ",
-		    f);
-		output_text(f, why->text);
-		(void)fputs(".\n", f);
-	} else if (c->applies &&
-		   (telling != CUTOFF_IF_ANY || c->unlogged || c->partial ||
-		       c->certs + c->replaced + c->descendants.certs > 0)) {
+	if (why != NULL)
+		foresight_tell_unknown(f, why);
+	else if (c->applies &&
+		 (telling != CUTOFF_IF_ANY || c->unlogged || c->partial ||
+		     c->certs + c->replaced + c->descendants.certs > 0))
 		cutoff_print(f, s, c, command);
-	}
 }
 
 static bool ends_issuers(const struct ca_admin *c)

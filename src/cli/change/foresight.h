@@ -12,12 +12,17 @@ struct foresight {
 	struct ca_replay *before, *after;
 };
 
-/* The commands change trust or suspend, and may lack the root's CRL.
+/* The commands change trust or suspend, and may lack the root's signature.
  * decided_on: as for ca_replay_rebase, or empty.  Free *out also after an
  * error. */
 enum code foresight_make(struct foresight *out, struct session *s,
     const struct ca_admin *commands, size_t n, struct span decided_on,
     struct err *e) MUST_CHECK;
+/* The same from trust that is no session's. */
+enum code foresight_from(struct foresight *out, const struct ca_replay *trust,
+    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
+/* For a preview that has failed. */
+void foresight_tell_unknown(FILE *f, const struct err *why);
 void foresight_free(struct foresight *f);
 
 #endif

@@ -8,6 +8,7 @@
 #include "ca/apply/custody.h"
 #include "ca/apply/offline.h"
 #include "cli/change/survivor_note.h"
+#include "cli/session/newest_head.h"
 #include "cli/session/audit.h"
 #include "cli/change/revoked_file.h"
 #include "cli/term/look.h"
@@ -98,6 +99,13 @@ bool recovery_loses(const struct recovery *r, const struct ca_issuer *is)
 	const struct ca_node *n = ca_view_node(r->view, is->node);
 
 	return n != NULL && n->id != r->node && !n->removed;
+}
+
+bool recovery_may_revoke(
+    const struct recovery *r, const struct ca_issuer *is, uint64_t now_ms)
+{
+	return recovery_loses(r, is) && is->state != CA_ISSUER_REVOKED &&
+	       is->not_after_s >= now_ms / 1000;
 }
 
 /* Time plays no part: both sides of a partition see the other's window close.
@@ -389,6 +397,7 @@ static uint64_t longest_life_s(const struct ca_view *v)
 void recovery_print_lost(
     FILE *f, const struct recovery *r, const struct session *s)
 {
+	const struct ca_head seen = newest_head_recall(s);
 	char last[32], life[32];
 
 	(void)time_said(last, r->last_time_ms / 1000);
@@ -402,6 +411,12 @@ void recovery_print_lost(
 	    "them\n",
 	    (unsigned long long)r->last_index, last,
 	    duration_text(life, longest_life_s(r->view)));
+	if (r->trust_lost == 0 && seen.index > r->last_index &&
+	    seen.time_ms > r->last_time_ms)
+		(void)fprintf(f,
+		    "You have seen entries up to %s, so what was revoked or "
+		    "suspended until then may be trusted again.\n",
+		    time_said(last, seen.time_ms / 1000));
 	if (!r->restores)
 		print_risks(f, r);
 	if (json_array_size(r->undone) == 0)
@@ -578,8 +593,7 @@ void recovery_print_request(FILE *f, const char *requester,
 	    f);
 	recovery_print_node(f, staying(r, env));
 	(void)fputs(", which becomes the only member.\n", f);
-	if (env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER)
-		recovery_print_revoked(f, r);
+	recovery_foresee_revoked(f, r, env->commands, env->commands_n);
 	print_removed(f, r, env);
 	if (recovery_check_survivor(r, s, &why) != E_OK)
 		(void)fprintf(f, "WARNING: %s.\n", why.text);

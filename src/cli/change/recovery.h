@@ -44,6 +44,10 @@ enum code recovery_check_order(const struct recovery *r,
 
 /* Is it an issuer of a node that r removes? */
 bool recovery_loses(const struct recovery *r, const struct ca_issuer *is);
+/* Is it also still trusted?  One that is signed ahead counts too, because the
+ * node has its key. */
+bool recovery_may_revoke(
+    const struct recovery *r, const struct ca_issuer *is, uint64_t now_ms);
 /* E_DENIED if the policy lets another node recover alone without --force, or
  * none. */
 enum code recovery_check_cluster(
@@ -57,8 +61,13 @@ void recovery_note_signature(const struct recovery *r, const struct session *s);
 /* Sets may_issue_until and needs_force, for `recover --alone`. */
 void recovery_risks_json(json_t *o, const struct recovery *r);
 
-/* For a recovery that revokes the issuers that it loses. */
-void recovery_print_revoked(FILE *f, const struct recovery *r);
+/* Says whom a recovery cuts off, if it leads to that view and revokes issuers.
+ */
+void recovery_print_revoked(
+    FILE *f, const struct recovery *r, const struct ca_view *after);
+/* The same for a recovery with these commands. */
+void recovery_foresee_revoked(FILE *f, const struct recovery *r,
+    const struct ca_admin *commands, size_t n);
 
 /* "node 2 of cluster west at ADDRESS" */
 void recovery_print_node(FILE *f, const struct ca_node *n);

@@ -2,8 +2,10 @@
  * cuts off.  The log lacks what those nodes issued after it ends. */
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/descent.h"
+#include "cli/change/foresight.h"
 #include "cli/change/recovery.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
@@ -13,15 +15,19 @@ struct cost {
 	json_t *holders;
 };
 
-static bool has_lost_issuer(const struct recovery *r, struct span key_ids)
+static bool ends(const struct ca_issuer *is, const struct ca_view *after)
 {
-	for (size_t i = 0; i < r->view->issuers_n; i++) {
-		const struct ca_issuer *is = &r->view->issuers[i];
+	return is->state != CA_ISSUER_REVOKED &&
+	       ca_view_issuer(after, is->key_id)->state == CA_ISSUER_REVOKED;
+}
 
-		if (recovery_loses(r, is) && is->state != CA_ISSUER_REVOKED &&
-		    descent_has(key_ids, is->key_id))
+static bool has_ended(
+    const struct recovery *r, const struct ca_view *after, struct span key_ids)
+{
+	for (size_t i = 0; i < r->view->issuers_n; i++)
+		if (ends(&r->view->issuers[i], after) &&
+		    descent_has(key_ids, r->view->issuers[i].key_id))
 			return true;
-	}
 	return false;
 }
 
@@ -31,8 +37,8 @@ static void add(struct cost *c, const json_t *row)
 	(void)json_object_update(c->holders, json_object_get(row, "workloads"));
 }
 
-static void count(
-    const struct recovery *r, struct cost *all, struct cost *descendants)
+static void count(const struct recovery *r, const struct ca_view *after,
+    struct cost *all, struct cost *descendants)
 {
 	uint8_t ids[(1 + DESCENT_MAX) * CA_KEY_ID_LEN];
 	const struct ca_issuer *own;
@@ -45,12 +51,12 @@ static void count(
 
 		if (len < CA_KEY_ID_LEN || len > sizeof(ids) ||
 		    hex_decode(ids, len, hex, NULL) != E_OK ||
-		    !has_lost_issuer(r, span_of(ids, len)) ||
+		    !has_ended(r, after, span_of(ids, len)) ||
 		    ((own = ca_view_issuer(r->view, ids)) != NULL &&
 			own->state == CA_ISSUER_REVOKED))
 			continue;
 		add(all, row);
-		if (!has_lost_issuer(r, span_of(ids, CA_KEY_ID_LEN)))
+		if (!has_ended(r, after, span_of(ids, CA_KEY_ID_LEN)))
 			add(descendants, row);
 	}
 }
@@ -73,16 +79,41 @@ static void print_holders(FILE *f, json_t *holders)
 	buf_free(&names);
 }
 
-void recovery_print_revoked(FILE *f, const struct recovery *r)
+/* False if none is revoked. */
+static bool print_issuers(
+    FILE *f, const struct recovery *r, const struct ca_view *after)
 {
-	struct cost all = {.holders = json_object()};
-	struct cost descendants = {.holders = json_object()};
+	size_t ended = 0, spared = 0;
 
-	count(r, &all, &descendants);
-	(void)fputs(
-	    "The removed nodes' issuers are revoked: proxies will refuse "
-	    "all their certificates, so restart the workloads that have one.\n",
+	for (const struct ca_issuer *is = r->view->issuers;
+	     is < r->view->issuers + r->view->issuers_n; is++) {
+		ended += ends(is, after);
+		spared += !ends(is, after) &&
+			  recovery_may_revoke(r, is, clock_unix_ms());
+	}
+	if (ended == 0)
+		return false;
+	if (spared > 0)
+		(void)fprintf(f, "Only %zu of the removed nodes' %zu", ended,
+		    ended + spared);
+	else
+		(void)fputs("The removed nodes'", f);
+	(void)fputs(" issuers are revoked: proxies will refuse all their "
+		    "certificates, so restart the workloads that have one.\n",
 	    f);
+	return true;
+}
+
+void recovery_print_revoked(
+    FILE *f, const struct recovery *r, const struct ca_view *after)
+{
+	struct cost all = {0}, descendants = {0};
+
+	if (!print_issuers(f, r, after))
+		return;
+	all.holders = json_object();
+	descendants.holders = json_object();
+	count(r, after, &all, &descendants);
 	if (json_object_size(all.holders) > 0) {
 		(void)fprintf(f,
 		    "At least %llu valid certificate%s would stop working, "
@@ -99,4 +130,17 @@ void recovery_print_revoked(FILE *f, const struct recovery *r)
 	}
 	json_decref(all.holders);
 	json_decref(descendants.holders);
+}
+
+void recovery_foresee_revoked(FILE *f, const struct recovery *r,
+    const struct ca_admin *commands, size_t n)
+{
+	struct foresight seen;
+	struct err why = {0};
+
+	if (foresight_from(&seen, r->trust, commands, n, &why) == E_OK)
+		recovery_print_revoked(f, r, seen.is);
+	else
+		foresight_tell_unknown(f, &why);
+	foresight_free(&seen);
 }

@@ -97,8 +97,8 @@ static enum code report(const struct lost *l, const struct ca_node *self,
 	json_set(found, "next", lost_steps(l, self));
 	if (l->a->form == FORM_JSON)
 		return output_json(l->a->out, found, e);
-	if (l->issuers_revoked > 0 && cli_value(l->a, "--approval") != NULL)
-		recovery_print_revoked(output_later(l->a->out), &l->recovery);
+	if (cli_value(l->a, "--approval") != NULL)
+		recovery_print_revoked(output_later(l->a->out), &l->recovery, l->view_after);
 	if (!yes) {
 		fprintf(l->a->out,
 		    "Node %llu (%.*s) would become the only voter.\n",

@@ -379,7 +379,9 @@ enum code lost_order(struct lost *l, const struct ca_node *stays,
 		    count_revoked(o.view) - count_revoked(l->recovery.view);
 	if (rc == E_OK)
 		note_recovered(l, o.view);
-	ca_replay_close(o.trust);
+	ca_replay_close(l->after);
+	l->after = o.trust;
+	l->view_after = o.view;
 	free(c);
 	return rc;
 }
@@ -402,6 +404,7 @@ enum code lost_open(struct lost *l, struct cli_args *a, struct err *e)
 enum code lost_close(struct lost *l, enum code rc, struct err *e)
 {
 	recovery_free(&l->recovery);
+	ca_replay_close(l->after);
 	json_decref(l->facts);
 	json_decref(l->entries);
 	return volume_close(&l->volume, rc, e);

@@ -26,6 +26,8 @@ struct lost {
 	json_t *entries; /* from lost_order, for the volume */
 	bool requested;  /* lost_order failed, and wrote an approval request */
 	size_t issuers_revoked; /* by the entries */
+	struct ca_replay *after; /* trust with the entries */
+	const struct ca_view *view_after;
 };
 
 enum code lost_open(

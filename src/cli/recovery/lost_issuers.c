@@ -10,12 +10,9 @@
 	"recover without " REVOKE_ISSUERS                                      \
 	", and then run quorate issuer revoke NAME"
 
-/* Those that are signed ahead count too: the node has their keys. */
 static bool is_due(const struct lost *l, const struct ca_issuer *is)
 {
-	return recovery_loses(&l->recovery, is) &&
-	       is->state != CA_ISSUER_REVOKED &&
-	       is->not_after_s >= lost_now_ms(l) / 1000;
+	return recovery_may_revoke(&l->recovery, is, lost_now_ms(l));
 }
 
 static size_t count_due(const struct lost *l)
@@ -27,12 +24,41 @@ static size_t count_due(const struct lost *l)
 	return n;
 }
 
+/* Returns room for CA_BATCH_MAX commands, for free(); NULL without memory.
+ * They still lack the root's CRL. */
+static struct ca_admin *revocations(const struct lost *l, size_t *n)
+{
+	const struct ca_view *v = l->recovery.view;
+	struct ca_admin *c = calloc(CA_BATCH_MAX, sizeof(*c));
+
+	*n = 0;
+	for (size_t i = 0; c != NULL && i < v->issuers_n && *n < CA_BATCH_MAX;
+	     i++) {
+		if (!is_due(l, &v->issuers[i]))
+			continue;
+		c[*n].kind = CA_ADMIN_REVOKE_ISSUER;
+		c[*n].force = true; /* a witness node may be all that stays */
+		memcpy(c[(*n)++].u.revoke_issuer.issuer, v->issuers[i].key_id,
+		    CA_KEY_ID_LEN);
+	}
+	return c;
+}
+
+static void tell_revoked(const struct lost *l)
+{
+	size_t n;
+	struct ca_admin *c = revocations(l, &n);
+
+	recovery_foresee_revoked(output_later(l->a->out), &l->recovery, c, n);
+	free(c);
+}
+
 void lost_issuers_tell(const struct lost *l)
 {
 	if (count_due(l) == 0 || cli_value(l->a, "--approval") != NULL)
 		return;
 	if (cli_flag(l->a, REVOKE_ISSUERS))
-		recovery_print_revoked(output_later(l->a->out), &l->recovery);
+		tell_revoked(l);
 	else
 		(void)fputs(
 		    "The removed nodes' issuers stay trusted, and nobody can "
@@ -79,23 +105,16 @@ static enum code order_revoking(
     struct lost *l, const struct ca_node *stays, struct err *e)
 {
 	const struct ca_view *v = l->recovery.view;
-	struct ca_admin *c = calloc(CA_BATCH_MAX, sizeof(*c));
 	struct span certs[CA_BATCH_MAX];
 	struct buf crl = {0};
-	size_t n = 0;
+	size_t n;
+	struct ca_admin *c = revocations(l, &n);
 	enum code rc;
 
 	if (c == NULL)
 		return err_nomem(e);
-	for (size_t i = 0; i < v->issuers_n && n < CA_BATCH_MAX; i++) {
-		if (!is_due(l, &v->issuers[i]))
-			continue;
-		c[n].kind = CA_ADMIN_REVOKE_ISSUER;
-		c[n].force = true; /* a witness node may be all that stays */
-		memcpy(c[n].u.revoke_issuer.issuer, v->issuers[i].key_id,
-		    CA_KEY_ID_LEN);
-		certs[n++] = v->issuers[i].cert;
-	}
+	for (size_t i = 0; i < n; i++)
+		certs[i] = ca_view_issuer(v, c[i].u.revoke_issuer.issuer)->cert;
 	rc = sign_crl(l, certs, n, &crl, e);
 	for (size_t i = 0; i < n; i++)
 		c[i].u.revoke_issuer.root_crl = buf_span(&crl);

@@ -42,7 +42,7 @@ static struct ca_head read_file(const struct session *s)
 
 /* Release 1.3 keeps a head only in trust.json, where any later one that a node
  * shows replaces it. */
-static struct ca_head recall(const struct session *s)
+struct ca_head newest_head_recall(const struct session *s)
 {
 	const struct ca_head own = read_file(s);
 	const struct ca_head other =
@@ -92,7 +92,7 @@ static enum code compare(struct session *s, const struct ca_head *seen)
  * later.  A head stays until a comparison has succeeded. */
 void newest_head_note(struct session *s, const struct ca_head *head)
 {
-	const struct ca_head seen = recall(s);
+	const struct ca_head seen = newest_head_recall(s);
 	char time[32];
 	enum code rc = E_OK;
 
@@ -120,7 +120,7 @@ void newest_head_note(struct session *s, const struct ca_head *head)
 enum code newest_head_check(
     const struct session *s, const json_t *status, struct err *e)
 {
-	const struct ca_head seen = recall(s);
+	const struct ca_head seen = newest_head_recall(s);
 	uint64_t last = output_number(status, "last_index");
 	char time[32];
 

@@ -10,6 +10,8 @@
  * does not go on from the one that was kept.  Call it before trust.json gets
  * that head. */
 void newest_head_note(struct session *s, const struct ca_head *head);
+/* All zeroes if there is none. */
+struct ca_head newest_head_recall(const struct session *s);
 /* E_CONFLICT if the log of the node with that GET /v1/status ends before the
  * head that was kept, or if that head cannot be read. */
 enum code newest_head_check(
