@@ -140,6 +140,7 @@ struct front_crl { /* the last good one of an issuer */
 	bool due; /* there is something that it does not list yet */
 	bool suspended; /* its node is */
 	bool confirmed; /* signed since its node last came back to the log */
+	uint64_t older_at; /* this node, if it publishes a lost node's CRL; or 0 */
 };
 
 enum end_kind {
@@ -335,6 +336,10 @@ struct front_ops {
 	/* Appends the CRLs that are not logged yet, for crl_overlay_make.  Call
 	 * it before reading the state.  May be NULL.  Any thread. */
 	void (*held_crls)(void *ctx, struct buf *out);
+	/* Has this node suspended that issuer, in the log or in its journal?
+	 * May be NULL.  Any thread. */
+	bool (*is_suspended)(
+	    void *ctx, const struct ca_view *v, const struct ca_issuer *is);
 	/* Append the next entry that waits in the journal; *cursor begins at 0.
 	 * E_NOTFOUND after the last.  May be NULL.  Any thread. */
 	enum code (*journal_next)(

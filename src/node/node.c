@@ -212,6 +212,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .offer_crl = held_crls_offer,
 	    .offer_offline_crl = offline_crls_offer,
 	    .held_crls = offline_crls_copy_all,
+	    .is_suspended = suspended_in,
 	    .statement = statement_answer,
 	    .journal_next = offline_next,
 	    .journal_find = offline_find,

@@ -10,6 +10,7 @@
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/suspension.h"
 #include "cli/change/change.h"
+#include "cli/change/unlisted.h"
 #include "cli/session/survey.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output.h"
@@ -380,7 +381,10 @@ static enum code judge(struct cli_args *a, struct round *r, struct err *e)
 		return fail(r, e);
 	if (!is_everywhere(r))
 		a->exit = EXIT_FAILED;
-	return tell(a, r, e);
+	rc = tell(a, r, e);
+	if (rc == E_OK && !is_lift(r) && !is_everywhere(r))
+		unlisted_warn_renewals(r->s);
+	return rc;
 }
 
 enum code suspension_finish(struct cli_args *a, struct session *s,

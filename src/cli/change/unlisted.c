@@ -90,6 +90,52 @@ enum code revoke_check_issuers(
 	return E_OK;
 }
 
+static bool is_absent(const json_t *member)
+{
+	return json_is_false(json_object_get(member, "reachable")) &&
+	       strcmp(output_string(member, "state"), "removed") != 0;
+}
+
+/* Only the CRL of the issuer that has renewed a certificate can list it. */
+static void warn_unsigned(const struct session *s, const json_t *status)
+{
+	const json_t *crl, *m;
+	struct err text = {0};
+	size_t i, k;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		bool due = false;
+
+		json_array_foreach(json_object_get(status, "crls"), k, crl)
+		{
+			due |= json_is_true(json_object_get(crl, "due")) &&
+			       output_number(crl, "number") != 0 &&
+			       strcmp(output_string(crl, "state"), "revoked") !=
+				   0 &&
+			       json_equal(json_object_get(crl, "issuer"),
+				   json_object_get(m, "cluster"));
+		}
+		if (!due || !is_absent(m) ||
+		    json_is_true(json_object_get(m, "suspended")))
+			continue;
+		(void)err_set(&text, E_UNAVAILABLE,
+		    "warning: every cluster still accepts any renewal by the "
+		    "node of cluster %.63s, until that node is back and signs "
+		    "a CRL",
+		    output_string(m, "cluster"));
+		output_error(s->err, text.text);
+	}
+}
+
+void unlisted_warn_renewals(struct session *s)
+{
+	json_t *status;
+
+	if (get_or_warn(s, "/v1/status", &status))
+		warn_unsigned(s, status);
+}
+
 void unlisted_warn_absent(struct session *s)
 {
 	json_t *status, *m;
@@ -98,10 +144,10 @@ void unlisted_warn_absent(struct session *s)
 
 	if (!get_or_warn(s, "/v1/status", &status))
 		return;
+	warn_unsigned(s, status);
 	json_array_foreach(json_object_get(status, "members"), i, m)
 	{
-		if (!json_is_false(json_object_get(m, "reachable")) ||
-		    strcmp(output_string(m, "state"), "removed") == 0)
+		if (!is_absent(m))
 			continue;
 		(void)err_set(&text, E_UNAVAILABLE,
 		    "warning: the node of cluster %.63s is not with the "

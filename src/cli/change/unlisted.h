@@ -15,5 +15,7 @@ bool unlisted_for_good(const json_t *view, const char *key_id);
 
 /* After an issuer's revocation, which reaches a node only through the log. */
 void unlisted_warn_absent(struct session *s);
+/* After a suspension, which also revokes what other nodes have renewed. */
+void unlisted_warn_renewals(struct session *s);
 
 #endif

@@ -209,7 +209,7 @@ const struct cli_command cli_recover[] = {
 	    {"--force", NULL,
 		"recover alone outside the policy's --recovery-cluster or with "
 		"an issuer that was revoked since, or "
-		"rejoin although records are lost",
+		"rejoin although records are lost or the node is suspended",
 		CLI_PLAIN},
 	    {"--yes", NULL, "make the change (default: dry run)", CLI_PLAIN},
 	    {0}},

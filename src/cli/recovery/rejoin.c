@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "ca/apply/standing.h"
 #include "cli/change/change.h"
 #include "cli/cmd/approve.h"
 #include "cli/cmd/invite.h"
@@ -182,6 +183,13 @@ static enum code check_removed(struct rejoining *w, uint64_t id, struct err *e)
 	if (fact(w, "runs"))
 		return err_set(e, E_CONFLICT,
 		    "the removed node %llu still runs; stop it first",
+		    (unsigned long long)id);
+	if (ca_is_suspended(ca_who(w->view, id)) && !cli_flag(w->a, "--force"))
+		return err_set(e, E_DENIED,
+		    "node %llu is suspended, and the new node would have its "
+		    "seal key and its cluster's credentials. If it was stolen, "
+		    "see docs/runbooks/compromised-node.md; otherwise add "
+		    "--force",
 		    (unsigned long long)id);
 	if (!w->volume.in_cluster)
 		(void)snprintf(w->cluster, sizeof(w->cluster), "%.*s",

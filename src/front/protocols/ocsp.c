@@ -152,6 +152,7 @@ static enum code confirm(struct exchange *x)
  * 5019 §2.2.3). */
 static enum code take_status(struct exchange *x, struct err *e)
 {
+	const struct front_ops *ops = &x->front->ops;
 	const struct knock *k = x->knock;
 	const struct ca_issue *i = &k->found->u.issue;
 	const struct ca_issuer *by = ca_view_issuer(x->view, i->issuer);
@@ -170,6 +171,9 @@ static enum code take_status(struct exchange *x, struct err *e)
 	if (k->is_revoked) {
 		s->revoked_s = knock_revoked_s(k);
 		s->reason = k->revoked.reason;
+	} else if (ops->is_suspended != NULL &&
+		   ops->is_suspended(ops->ctx, x->view, by)) {
+		return err_set(e, E_UNAVAILABLE, "its issuer is suspended");
 	}
 	return E_OK;
 }

@@ -76,6 +76,17 @@ bool suspended_grants(const struct node *n, uint64_t node, enum ca_right right)
 	return ca_has_right(suspended_who(n, node), right);
 }
 
+bool suspended_in(
+    void *ctx, const struct ca_view *v, const struct ca_issuer *is)
+{
+	struct node *n = ctx;
+	struct suspensions all = v->suspended, journal;
+
+	suspended_copy(n, &journal);
+	(void)suspended_join(&all, &journal, v);
+	return ca_is_suspended_for(v, &all, is->node, n->id);
+}
+
 bool suspended_here(const struct node *n, const struct ca_issuer *is)
 {
 	struct suspensions all;
