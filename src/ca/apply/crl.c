@@ -371,6 +371,11 @@ bool ca_crl_counts(
 	       !(c->next_s < now_s && has_stopped(v, is));
 }
 
+bool ca_crl_is_full(const struct ca_crl *c)
+{
+	return c->entries >= CA_CRL_ROWS_MAX;
+}
+
 uint64_t ca_crl_next_ms(const struct ca_crl *c)
 {
 	return c->frozen_ms + CA_CRL_EVERY_MS + c->frozen_entries / 100;

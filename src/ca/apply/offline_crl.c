@@ -290,6 +290,7 @@ bool ca_offline_crl_prevails(const struct ca *ca, const struct ca_view *v,
 	return crl->facts.number >
 		   ca_view_crl(v, crl->issuer->key_id)->number ||
 	       (is_passed(v, crl) &&
+		   crl->facts.next_s > ca->meta.time_ms / 1000 &&
 		   find_unlisted(ca, v, crl, NULL) != E_NOTFOUND);
 }
 

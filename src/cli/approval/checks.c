@@ -124,10 +124,10 @@ static enum code check_restore(const struct step *t, struct err *e)
 	const struct ca_restore *r = &t->c->u.restore;
 	enum code rc = restoring_check(t->s, t->was, t->c, e);
 
+	if (rc != E_OK)
+		return rc;
 	restoring_tell_log(t->s, t->c);
-	return rc == E_OK
-		   ? approve_check_addresses(t->s->err, t->was, &r->heir, e)
-		   : rc;
+	return approve_check_addresses(t->s->err, t->was, &r->heir, e);
 }
 
 static enum code check_address(const struct step *t, struct err *e)

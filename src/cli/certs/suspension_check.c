@@ -7,6 +7,7 @@
 #include "ca/model/heirs.h"
 #include "cli/certs/suspension.h"
 #include "cli/change/patience.h"
+#include "cli/session/others.h"
 #include "cli/session/standing.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
@@ -169,6 +170,32 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 	return E_OK;
 }
 
+/* A node may publish a lost node's CRL in place of the log's. */
+static enum code check_published(
+    const struct session *s, const struct facts *f, struct err *e)
+{
+	enum code rc = others_add(s, f->status, "/v1/status", e);
+	const json_t *crl;
+	size_t i;
+
+	json_array_foreach(json_object_get(f->status, "crls"), i, crl)
+	{
+		const json_t *row = json_suspension_of_issuer(
+		    f->status, output_string(crl, "key_id"));
+		uint64_t at = output_number(crl, "older_at");
+
+		if (rc == E_OK && at != 0 && row != NULL &&
+		    suspension_names(f->v, f->c, output_number(row, "node")))
+			rc = err_set(e, E_CONFLICT,
+			    "node %llu publishes an older CRL of issuer %.63s, "
+			    "so its proxies would accept revoked certificates "
+			    "again: see quorate status, or add --force",
+			    (unsigned long long)at,
+			    output_string(crl, "issuer"));
+	}
+	return rc;
+}
+
 static enum code await_listed(struct session *s, struct facts *f, struct err *e)
 {
 	struct patience p;
@@ -181,7 +208,7 @@ static enum code await_listed(struct session *s, struct facts *f, struct err *e)
 	       (rc = ask(s, f, e)) == E_OK)
 		;
 	terminal_waited();
-	return rc;
+	return rc == E_OK ? check_published(s, f, e) : rc;
 }
 
 enum code suspension_check(

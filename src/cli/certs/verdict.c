@@ -187,7 +187,12 @@ static bool judge_issuer(const struct verdict_facts *f,
 
 	if (row->suspended) /* its proxies refuse all that the issuer signed */
 		return true;
-	if (s.by == NULL) {
+	if (row->listing == LISTING_UNLISTED &&
+	    row->number < row->logged_number) {
+		/* It publishes a lost node's CRL, whatever the log has. */
+		note(v, CRL_MISSING, "%s", row->why);
+		v->awaits_crl |= row->soon;
+	} else if (s.by == NULL) {
 		note_no_statement(f, row, v);
 	} else if (s.is->listing == LISTING_UNLISTED) {
 		note(v, linked && s.is->soon ? CRL_PENDING : CRL_MISSING, "%s",

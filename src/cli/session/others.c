@@ -179,6 +179,20 @@ static void add_suspension(json_t *status, const json_t *other)
 		json_set(status, "suspended_published", json_false());
 }
 
+static void add_older_crls(json_t *status, const json_t *other)
+{
+	json_t *crl;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "crls"), i, crl)
+	{
+		(void)json_object_set(crl, "older_at",
+		    json_object_get(output_find(json_object_get(other, "crls"),
+					"key_id", output_string(crl, "key_id")),
+			"older_at"));
+	}
+}
+
 /* A node that joined after another was lost has no copy of its keys. */
 static void add_key_copies(json_t *status, const json_t *other)
 {
@@ -270,6 +284,7 @@ enum code others_add(
 		add_held(status, r.answers[i]);
 		add_suspension(status, r.answers[i]);
 		add_key_copies(status, r.answers[i]);
+		add_older_crls(status, r.answers[i]);
 		json_decref(r.answers[i]);
 	}
 	json_set(status, "not_asked", silent_members(status, &r));

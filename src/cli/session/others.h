@@ -7,9 +7,9 @@
 #include "cli/session/session.h"
 
 /* Asks those of the session's servers that are members which `status` reaches,
- * with GET path, and adds their `alarms`, `advice`, held deny rules and key
- * copies to status.  `not_asked` then has the rows of such members that gave no
- * answer. Errors: as survey_run(). */
+ * with GET path, and adds their `alarms`, `advice`, held deny rules, older CRLs
+ * and key copies to status.  `not_asked` then has the rows of such members that
+ * gave no answer. Errors: as survey_run(). */
 enum code others_add(const struct session *s, json_t *status, const char *path,
     struct err *e) MUST_CHECK;
 

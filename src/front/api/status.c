@@ -163,6 +163,8 @@ static json_t *crl_json(const struct front_crl *c)
 	json_set(o, "entries", json_u64(c->entries));
 	json_set(o, "signed_index", json_u64(c->signed_index));
 	json_set(o, "due", json_boolean(c->due));
+	if (c->older_at != 0)
+		json_set(o, "older_at", json_u64(c->older_at));
 	if (c->suspended)
 		json_set(o, "confirmed", json_boolean(c->confirmed));
 	json_set(o, "node_removed", json_boolean(c->orphaned));

@@ -116,7 +116,7 @@ static void crl_alarms(const struct node *n, struct front_status *out)
 		if (c == NULL || !ca_crl_goes_on(is, now_s) ||
 		    c->next_s < now_s)
 			continue;
-		if (c->entries >= CA_CRL_ROWS_MAX)
+		if (ca_crl_is_full(c))
 			alarm(out, ALARM_crl_full,
 			    "the CRL of issuer \"%.*s\" is full and omits "
 			    "some revoked certificates: revoke the issuer",
@@ -193,7 +193,9 @@ static void fill_crls(const struct node *n, struct front_status *out)
 		to->next_s = c->next_s;
 		to->entries = c->entries;
 		to->signed_index = c->signed_index;
-		to->due = c->number == 0 || c->dirty_index > c->content_index;
+		to->due = c->number == 0 || c->dirty_index > c->content_index ||
+			  ca_crl_is_full(c);
+		to->older_at = offline_crls_publishes_older(n, c) ? n->id : 0;
 		to->suspended = ca_is_suspended(suspended_who(n, is->node));
 		to->confirmed = to->suspended && suspended_is_confirmed(n, c);
 	}

@@ -44,7 +44,7 @@ enum code unlisted_count(struct node *n, struct unlisted_filter *q,
 	struct crl_rows rows;
 	enum code rc = lacking_rows(n, c, &rows, e);
 
-	*out = 0;
+	*out = ca_crl_is_full(c); /* which ones it omits is not known */
 	for (size_t i = 0; i < rows.n; i++)
 		*out += is_meant(n, q, rows.v[i].serial);
 	free(rows.v);
@@ -69,9 +69,17 @@ bool unlisted_has_quorum(const struct node *n)
 	return n->leader != 0 && n->offline.since_ms == 0 && !node_is_stuck(n);
 }
 
-/* Why this node does not sign that issuer's CRL; or empty. */
+/* Why this node will not sign or publish a complete CRL; or empty. */
 static const char *own_fault(const struct node *n, const struct ca_issuer *is)
 {
+	const struct ca_crl *c = ca_view_crl(n->view, is->key_id);
+
+	if (c != NULL && ca_crl_is_full(c))
+		return "that CRL is full, so " REVOKE_ISSUER;
+	if (c != NULL && n->clock.off[0] != '\0' &&
+	    offline_crls_publishes_older(n, c))
+		return "this node cannot log the last CRL of a lost node until "
+		       "its clock is right";
 	if (!unlisted_has_quorum(n) && offline_crls_are_own(n, is))
 		return n->offline.enforcement.why;
 	if (is->node != n->id)

@@ -47,6 +47,15 @@ bool offline_crls_published(const struct node *n,
 	    n->ca, n->view, buf_span(&n->offline.crls.ders), issuer, out);
 }
 
+bool offline_crls_publishes_older(
+    const struct node *n, const struct ca_crl *logged)
+{
+	struct ca_offline_crl held;
+
+	return offline_crls_published(n, logged->issuer, &held) &&
+	       held.facts.number < logged->number;
+}
+
 void offline_crls_copy_all(void *ctx, struct buf *out)
 {
 	struct node *n = ctx;

@@ -29,6 +29,9 @@ bool offline_crls_find(const struct node *n,
 /* The same.  False: this node publishes the logged CRL. */
 bool offline_crls_published(const struct node *n,
     const uint8_t issuer[CA_KEY_ID_LEN], struct ca_offline_crl *out);
+/* Does it publish a lost node's CRL, although the log has a later one? */
+bool offline_crls_publishes_older(
+    const struct node *n, const struct ca_crl *logged);
 /* Verifies a CRL, and holds it once it is durable.
  * Errors: as ca_offline_crl_read and ca_offline_crl_judge; E_IO. */
 enum code offline_crls_add(

@@ -45,15 +45,43 @@ must "its heir is ready" node_wait west 30
 must "the till is revoked" q revoke "$(serial till)"
 must "the heir has signed a CRL" wait_for 20 is_on_crl east till
 must "which lacks the safe" accepts east safe
-must "the heir stops" node_stop west
+for n in west "${majority[@]}"; do must "$n stops" node_stop "$n"; done
+for n in "${majority[@]}" west north; do cp -a --sparse=always "$n" "$n.before"; done
+for n in "${majority[@]}"; do node_start "$n"; done
+for n in "${majority[@]}"; do must "$n is ready" node_wait "$n" 30; done
+
+# ---- While the heir is down ----
 
 node_start north
 must "north catches up" wait_for 30 is_merged north
 check "its proxies still refuse the safe" stays 3 is_on_crl north safe
 check "it reports the revocation that they lack" \
 	wait_for 15 status_of north '.alarms | any(test("no CRL lists 1 revoked certificate of issuer west"))'
-
+must "north stops again" node_stop north
 node_start west
+must "the heir is ready again" node_wait west 30
+check "east then refuses the safe too" wait_for 30 is_on_crl east safe
+
+# ---- If north cannot log that CRL ----
+
+for n in west "${majority[@]}"; do must "$n stops" node_stop "$n"; done
+for n in "${majority[@]}" west north; do rm -r "$n" && mv "$n.before" "$n"; done
+for n in "${majority[@]}" west; do node_start "$n"; done
+for n in "${majority[@]}" west; do must "$n is ready" node_wait "$n" 30; done
+rm admin/newest-head.json
+must "clocks can be set" preload_make skew
+clock_step 120 "$T/north.clock"
+TIED+=(env "LD_PRELOAD=$B/tests/skew.so" "SKEW_FILE=$T/north.clock")
+node_start north
+check "with a wrong clock it names the cause" \
+	wait_for 30 status_of north '.alarms | any(test("cannot log the last CRL of a lost node"))'
+expect 0 "cert show does not count on it" 'CRL: no CRL lists .*cannot log the last CRL' q cert show "$(serial till)"
+must "the heir is suspended" q issuer suspend west --force --yes
+must "north refuses the till for that" wait_for 20 refuses north till
+expect 1 "a lift would let it pass" 'node 3 publishes an older CRL of issuer west' q issuer suspend west --lift --yes
+clock_step 0 "$T/north.clock"
+must "with the right time north logs that CRL" wait_for 60 status_of north 'all(.crls[]; .older_at == null)'
+must "the suspension is lifted" q issuer suspend west --lift --yes --force
 for n in east north; do
 	for name in till safe; do check "$n then refuses the $name" wait_for 30 is_on_crl $n $name; done
 done
