@@ -55,6 +55,27 @@ static void member_as_heard(
 	memcpy(m->links, p->links, sizeof(m->links));
 }
 
+static void member_as_self(struct node *n, const struct raft_status *st,
+    const struct ca_issuer *signs, const struct front_status *out,
+    struct front_member *m)
+{
+	m->reachable = true;
+	m->match = st->last_index;
+	m->applied = out->applied;
+	m->tree_size = out->head.tree_size;
+	m->issuing = signs != NULL;
+	m->doors_only = m->issuing && ca_issuer_doors_only(signs);
+	m->ambient = node_serves_ztunnels(n);
+	m->without_istio = !node_serves_istio(n, n->view);
+	m->places = node_key_places(n);
+	m->issued = out->issued;
+	m->refused = metric_get(M_issue_refused);
+	m->published = publish_upto(n);
+	memcpy(m->version, out->version, sizeof(m->version));
+	m->level_max = ca_level_max();
+	m->links_n = peers_links(n, m->links);
+}
+
 void members_report(struct node *n, const struct raft_status *st,
     const struct ca_issuer *signs, struct front_status *out)
 {
@@ -93,26 +114,10 @@ void members_report(struct node *n, const struct raft_status *st,
 		m->restorable = one->removed ? RESTORABLE_KINDS
 					     : key_copies_judge(n, one,
 						   &m->source, &m->has_source);
-		if (m->self) {
-			m->reachable = true;
-			m->match = st->last_index;
-			m->applied = out->applied;
-			m->tree_size = out->head.tree_size;
-			m->issuing = signs != NULL;
-			m->doors_only =
-			    m->issuing && ca_issuer_doors_only(signs);
-			m->ambient = node_serves_ztunnels(n);
-			m->without_istio = !node_serves_istio(n, n->view);
-			m->places = node_key_places(n);
-			m->issued = out->issued;
-			m->refused = metric_get(M_issue_refused);
-			m->published = publish_upto(n);
-			memcpy(m->version, out->version, sizeof(m->version));
-			m->level_max = ca_level_max();
-			m->links_n = peers_links(n, m->links);
-		} else {
+		if (m->self)
+			member_as_self(n, st, signs, out, m);
+		else
 			member_as_heard(n, st, m);
-		}
 		out->members_n++;
 	}
 }
