@@ -501,7 +501,7 @@ enum code ca_replay_suppose_all(struct ca_replay *r,
  * skips other commands that change no trust. */
 enum code ca_replay_foresee(struct ca_replay *r,
     const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
-/* The same.  *changes: the trust configuration is different afterwards. */
+/* As ca_replay_suppose.  *changes: trust is different afterwards. */
 enum code ca_replay_effect(struct ca_replay *r, const struct ca_admin *c,
     bool *changes, struct err *e) MUST_CHECK;
 /* Commands are supposed while these nodes are suspended. */

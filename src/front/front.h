@@ -140,7 +140,8 @@ struct front_crl { /* the last good one of an issuer */
 	bool due; /* there is something that it does not list yet */
 	bool suspended; /* its node is */
 	bool confirmed; /* signed since its node last came back to the log */
-	uint64_t older_at; /* this node, if it publishes a lost node's CRL; or 0 */
+	/* This node's ID if it publishes a lost node's CRL instead; or 0. */
+	uint64_t older_at;
 };
 
 enum end_kind {

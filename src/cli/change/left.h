@@ -17,8 +17,8 @@
 
 /* Would the voters that are left have a quorum in reach, and would somebody
  * issue? */
-enum code left_without_node(
-    struct session *s, const struct ca_view *v, uint64_t node, struct err *e) MUST_CHECK;
+enum code left_without_node(struct session *s, const struct ca_view *v,
+    uint64_t node, struct err *e) MUST_CHECK;
 /* Would somebody issue? */
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
     const json_t *issuer, struct err *e) MUST_CHECK;

@@ -17,8 +17,10 @@ struct cost {
 
 static bool ends(const struct ca_issuer *is, const struct ca_view *after)
 {
-	return is->state != CA_ISSUER_REVOKED &&
-	       ca_view_issuer(after, is->key_id)->state == CA_ISSUER_REVOKED;
+	const struct ca_issuer *then = ca_view_issuer(after, is->key_id);
+
+	return is->state != CA_ISSUER_REVOKED && then != NULL &&
+	       then->state == CA_ISSUER_REVOKED;
 }
 
 static bool has_ended(

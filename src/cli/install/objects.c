@@ -154,23 +154,25 @@ static json_t *kept(const char *kind, const char *ns, const char *name)
 	    ARGO_OPTIONS, ARGO_KEEP);
 }
 
+static bool has(const json_t *metadata, const char *part, const char *key)
+{
+	return json_object_get(json_object_get(metadata, part), key) != NULL;
+}
+
 /* Argo CD tracks by annotation, or before version 3 by label. */
 const char *objects_lacking_annotation(const json_t *metadata)
 {
-	const json_t *labels = json_object_get(metadata, "labels");
-	const json_t *has = json_object_get(metadata, "annotations");
+	bool by_flux =
+	    has(metadata, "labels", "kustomize.toolkit.fluxcd.io/name");
+	bool by_argo =
+	    has(metadata, "annotations", "argocd.argoproj.io/tracking-id") ||
+	    has(metadata, "labels", "app.kubernetes.io/instance");
 
-	if (json_object_get(labels, "kustomize.toolkit.fluxcd.io/name") != NULL)
-		return json_object_get(has, FLUX_PRUNE) == NULL ? FLUX_PRUNE
-			   "=disabled"
-								: NULL;
-	return (json_object_get(has, "argocd.argoproj.io/tracking-id") !=
-		       NULL ||
-		   json_object_get(labels, "app.kubernetes.io/instance") !=
-		       NULL) &&
-		       json_object_get(has, ARGO_OPTIONS) == NULL
-		   ? ARGO_OPTIONS "=" ARGO_KEEP
-		   : NULL;
+	if (by_flux && !has(metadata, "annotations", FLUX_PRUNE))
+		return FLUX_PRUNE "=disabled";
+	if (by_argo && !by_flux && !has(metadata, "annotations", ARGO_OPTIONS))
+		return ARGO_OPTIONS "=" ARGO_KEEP;
+	return NULL;
 }
 
 /* Flux would otherwise remove the labels that kubectl has put on it. */

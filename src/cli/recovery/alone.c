@@ -98,7 +98,8 @@ static enum code report(const struct lost *l, const struct ca_node *self,
 	if (l->a->form == FORM_JSON)
 		return output_json(l->a->out, found, e);
 	if (cli_value(l->a, "--approval") != NULL)
-		recovery_print_revoked(output_later(l->a->out), &l->recovery, l->view_after);
+		recovery_print_revoked(
+		    output_later(l->a->out), &l->recovery, l->view_after);
 	if (!yes) {
 		fprintf(l->a->out,
 		    "Node %llu (%.*s) would become the only voter.\n",

@@ -19,7 +19,7 @@ void suspended_copy(struct node *n, struct suspensions *out);
 bool suspended_in(
     void *ctx, const struct ca_view *v, const struct ca_issuer *is);
 /* Adds those of the journal that the view may lack, with the index 0.
- *  Returns how many there are.  Any thread. */
+ * Returns how many there are.  Any thread. */
 size_t suspended_join(struct suspensions *all,
     const struct suspensions *journal, const struct ca_view *v);
 
