@@ -288,10 +288,13 @@ bool ca_sighting_check(const struct ca_view *v, const struct ca_sighting *s,
 	if (!ca_bundle_is_polled(b))
 		return forbid(
 		    out, CA_NOT_FOUND, "that trust domain is not polled");
-	if (!ca_endpoint_counts(&b->endpoint, ca_view_node(v, s->node)) ||
-	    !ca_log_grants(v, s->node, CA_IS_TRUSTED))
+	if (!ca_endpoint_counts(&b->endpoint, ca_view_node(v, s->node)))
 		return forbid(out, CA_NOT_ALLOWED,
 		    "node %llu does not fetch that bundle",
+		    (unsigned long long)s->node);
+	if (!ca_log_grants(v, s->node, CA_IS_TRUSTED))
+		return forbid(out, CA_NOT_ALLOWED,
+		    "node %llu is suspended, so what it fetches does not count",
 		    (unsigned long long)s->node);
 	if (s->base < b->sequence && ca_sighting_in_force(v, s))
 		return forbid(out, CA_REPEATED, "%s", ""); /* a slower voter */
