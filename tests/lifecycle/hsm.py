@@ -33,7 +33,10 @@ def take_away(w, name):
 
 
 def bring_back(w, name):
+    """It is back already if a restore was refused."""
     own = w.folder / f"{name}.softhsm"
+    if not own.exists():
+        return
     for token in own.iterdir():
         token.rename(w.folder / "softhsm" / token.name)
     own.rmdir()
