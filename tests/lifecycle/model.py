@@ -42,6 +42,7 @@ class Node:
     window_s: int = 0  # the offline window when it was last part of a quorum
     behind: bool = False  # a quorum went on without it
     ahead: bool = False  # a recovery may have left out the end of its log
+    was_suspended: bool = False  # and then removed
     missed_lift: bool = False  # of a suspension, which it may still enforce
     starts: int = 0
     cut_in_start: int = 0  # the last of its starts during which a link was cut
@@ -449,6 +450,11 @@ class Model:
 
     def issuers_before(self, node):
         return {c.leaf.issuer for c in self.certificates if c.time <= node.away_since}
+
+    def forget_corporate_refusals(self):
+        for c in self.certificates:
+            if c.subordinate in self.corporate_revoked:
+                c.refused_by = {n: how for n, how in c.refused_by.items() if n in c.refused_by_log}
 
     def issuance_stopped(self):
         return self.root.anchor == "corporate" and self.root.subordinate in self.corporate_revoked

@@ -273,6 +273,13 @@ static enum code check_upstream(const struct step *t, struct err *e)
 		    "not know this corporate root. Give them a new first "
 		    "bundle (quorate federate endpoint).\n",
 		    t->s->err);
+	/* Only the nodes know whether a corporate CRL lists the chain. */
+	if (ca_upstream_anchors(had) && !ca_upstream_anchors(u))
+		(void)fputs(
+		    "Proxies will no longer check the corporate CRLs, so what "
+		    "the corporate CA has cut off by revoking quorate's chain "
+		    "passes again.\n",
+		    t->s->err);
 	return check_chain(t, had, u, e);
 }
 

@@ -129,7 +129,8 @@ expect 2 "peers refuse what was issued" 'certificate revoked' corporate_verify "
 check "a new node still gets its API certificate" node_join south --witness
 must "and leaves" q member remove south
 node_kill south
-must "operators make their own root the anchor" q_all root renew --anchor own "${phrase[@]}"
+expect 0 "operators make their own root the anchor, and are told what passes again" 'corporate CA has cut off.*passes again' \
+	q_all root renew --anchor own "${phrase[@]}"
 check "then issuance continues" issues west
 check "with an alarm" alarms west 'revoked "Mesh CA".*issuance continues'
 check "they install a new certificate" corp_renew issuing

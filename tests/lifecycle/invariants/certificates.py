@@ -91,7 +91,7 @@ def verdicts_agree(w):
 def told_to_renew(w):
     """The holder of a refused ACME certificate learns that it must renew now."""
     model = w.model
-    for node in [n for n in model.quorum() if not n.witness][:1]:
+    for node in [n for n in model.quorum() if not (n.witness or model.is_suspended(n))][:1]:
         for c in model.live():
             if c.protocol == "acme" and model.refused(c, node):
                 try:

@@ -197,7 +197,8 @@ def rejoin(w, node):
     if old.cut:
         w.installation.set_cut(old, False)
     w.installation.set_clock(old, m.ahead_s)
-    w.installation.rejoin(new, "recover", "--rejoin", *ROOT_KEY, "--yes", *["--force"] * old.ahead)
+    forced = ["--force"] * (old.ahead or old.was_suspended)
+    w.installation.rejoin(new, "recover", "--rejoin", *ROOT_KEY, "--yes", *forced)
     journal_is_logged(m, old)
     members.has_joined(w, new)
 

@@ -81,10 +81,11 @@ def lift(w, force):
         words = ["issuer", "suspend", node.name, "--lift"]
         words += [] if number == present else ["--node", number]
         may_lack = number != present or not m.whole() or m.may_lack_journal()
-        if not change(w, *words, refusal=LACKS_REVOCATIONS if may_lack else None):
+        allow = (0,) if all(n in m.quorum() for n in m.nodes if n is not node) else (0, 1)
+        if not change(w, *words, allow=allow, refusal=LACKS_REVOCATIONS if may_lack else None):
             if force == "no" and number == present:
                 return
-            change(w, *words, "--force")
+            change(w, *words, "--force", allow=allow)
             warned = True
     m.lift_suspension(warned)
 
@@ -115,3 +116,5 @@ def make_final(w, how):
         change(w, "issuer", "revoke", name, "--node", number, *revocation.ROOT_KEY)
     revocation.issuers_are_revoked(w, name, lambda c: c.leaf.issuer in issuers)
     m.suspension = None
+    for node in m.removed:
+        node.was_suspended |= node.name == name
