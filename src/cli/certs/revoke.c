@@ -490,6 +490,11 @@ static enum code try_many(struct cli_args *a, struct session *s,
 
 	if (rc != E_OK)
 		return rc;
+	/* The node chooses by the log's time, which stands still offline. */
+	for (size_t i = json_array_size(certs); i-- > 0;)
+		if (strcmp(output_string(json_array_get(certs, i), "state"),
+			"expired") == 0)
+			(void)json_array_remove(certs, i);
 	n = json_array_size(certs);
 	issuers = count_issuers(certs);
 	if (a->form == FORM_JSON)

@@ -126,18 +126,21 @@ enum code restoring_check_log(
 	    why.text);
 }
 
-/* This directory knows only what it has seen, so it cannot show that the log is
- * whole.  --force has no other use here, and tells a signer who has seen less.
- */
+/* A survivor that has heard the lost node since its start was not rolled back
+ * meanwhile.  Otherwise nothing shows that, because this directory knows only
+ * what it has seen.  --force has no other use here, and tells a signer who has
+ * seen less. */
 void restoring_tell_log(struct session *s, const struct ca_admin *c)
 {
 	const json_t *head = json_object_get(s->local, "head");
+	const json_t *lost = view_status_row(s->local, c->u.restore.lost);
 	struct err why = {0};
 	char time[32];
 
 	if (c->u.restore.survivor == 0)
 		return;
 	if (head != NULL &&
+	    !json_is_integer(json_object_get(lost, "heard_ms_ago")) &&
 	    output_number(s->local, "id") == c->u.restore.survivor)
 		(void)fprintf(s->err,
 		    "The log goes on from that of node %llu, which ends at %s. "

@@ -15,7 +15,7 @@ enum code restoring_check(struct session *s, const struct ca_view *v,
     const struct ca_admin *c, struct err *e) MUST_CHECK;
 /* One of those checks: was the survivor's volume rolled back?  c->force skips
  * it, and the second function then warns.  That one also says where the
- * survivor's log ends. */
+ * log of a survivor that has restarted ends. */
 enum code restoring_check_log(
     struct session *s, const struct ca_admin *c, struct err *e) MUST_CHECK;
 void restoring_tell_log(struct session *s, const struct ca_admin *c);

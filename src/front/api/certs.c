@@ -181,9 +181,7 @@ static enum code add_cert(struct listing *l, const struct ca *ca,
 
 	if (en == NULL)
 		return rc;
-	/* The log's time, by which those are chosen, stands still offline. */
-	if ((l->revocable ? en->u.issue.not_after_s >= q->now_s
-			  : search_matches(q, &en->u.issue, rec->time_ms)) &&
+	if ((l->revocable || search_matches(q, &en->u.issue, rec->time_ms)) &&
 	    (rc = search_status(
 		 ca, l->v, &en->u.issue, q->now_s, &status, e)) == E_OK &&
 	    search_wants(q, status.state)) {
