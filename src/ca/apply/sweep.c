@@ -9,6 +9,7 @@
 #include "ca/apply/ancestors.h"
 #include "ca/apply/cover.h"
 #include "ca/apply/offline_crl.h"
+#include "ca/apply/standing.h"
 #include "ca/model/holders.h"
 #include "ca/model/scopes.h"
 #include "ca/state/long_lived.h"
@@ -103,35 +104,59 @@ static enum code is_covered(
 	return rc;
 }
 
-/* By the standing of the issuers now, so a lift ends what is left of it. */
+/* E_OK with the reason, or E_NOTFOUND. */
+static enum code renews_revoked(const struct sweep *s,
+    const struct record_row *row, enum ca_reason *reason, struct err *e)
+{
+	struct record_row parent;
+	enum code rc = record_row_by_serial(s->ca, row->parent, &parent, e);
+
+	return rc == E_OK ? cover_known(s->ca, &parent, reason, e) : rc;
+}
+
+static uint64_t node_of(const struct ca_view *v, const struct record_row *row)
+{
+	const struct ca_issuer *is = ca_view_issuer(v, row->issuer.p);
+
+	return is != NULL ? is->node : 0;
+}
+
+/* By the standing of the issuers now, so a lift ends what is left of it.  What
+ * the suspended node has renewed from a descendant goes with that one. */
 static enum code judge_descent(
     struct sweep *s, const struct record_row *row, struct err *e)
 {
+	const struct ca_select *ended = &s->row.select;
+	enum ca_reason reason = DESCENT_REASON;
 	const struct ca_view *v;
 	struct descent d;
 	enum code rc = ancestors_descent(s->ca, row, &d, &s->work, e);
 
-	if (rc != E_OK || d.n == 0 ||
-	    (s->row.select.issuers_n > 0 &&
-		!descent_is_selected(descent_span(&d), &s->row.select)) ||
-	    (rc = view_current(s->ca, &v, e)) != E_OK ||
-	    !descent_is_ended(
-		descent_span(&d), row->issuer.p, v, &v->suspended))
+	if (rc != E_OK || d.n == 0 || (rc = view_current(s->ca, &v, e)) != E_OK)
 		return rc;
-	return revoke_late(s->ca, row, DESCENT_REASON, s->out, e);
+	if ((ended->issuers_n > 0 &&
+		!descent_is_selected(descent_span(&d), ended)) ||
+	    !descent_is_ended(
+		descent_span(&d), row->issuer.p, v, &v->suspended)) {
+		s->work++;
+		rc = ca_is_suspended(ca_who(v, node_of(v, row)))
+			 ? renews_revoked(s, row, &reason, e)
+			 : E_NOTFOUND;
+	}
+	if (rc != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
+	return revoke_late(s->ca, row, reason, s->out, e);
 }
 
 static enum code judge(
     struct sweep *s, const struct record_row *row, struct err *e)
 {
 	enum ca_reason reason = s->cover.reason;
-	struct record_row parent;
 	enum code rc = is_covered(s, row, e);
 
 	s->work += JUDGE_WORK;
-	if (rc == E_NOTFOUND && row->parent.len != 0 &&
-	    (rc = record_row_by_serial(s->ca, row->parent, &parent, e)) == E_OK)
-		rc = cover_known(s->ca, &parent, &reason, e);
+	if (rc == E_NOTFOUND && row->parent.len != 0)
+		rc = renews_revoked(s, row, &reason, e);
 	if (rc != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	return cover_revoke(s->ca, row, reason, s->out, e);

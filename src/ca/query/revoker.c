@@ -335,6 +335,11 @@ static enum code among_endings(struct finding *f, struct err *e)
 	if ((rc = ca_view_load(f->ca, &v, e)) == E_OK &&
 	    (rc = among_endings_of(f, v, CA_T_ACT, e)) == E_OK)
 		rc = among_endings_of(f, v, CA_T_TRUST, e);
+	/* Then it renews a descendant of its own node's suspension. */
+	if (rc == E_OK && f->out->entry.index == 0) {
+		descent_add(&f->descent, f->row.issuer.p);
+		rc = among_endings_of(f, v, CA_T_ACT, e);
+	}
 	ca_view_unref(v);
 	return rc == E_OK && f->out->entry.index == 0 ? E_NOTFOUND : rc;
 }

@@ -149,13 +149,17 @@ TEST(what_outlived_its_issuer_at_level_9_is_not_renewed_and_can_be_selected)
 
 TEST(a_lift_brings_back_only_what_the_node_itself_has_signed)
 {
-	struct ca_entry *first, *own, *foreign;
+	struct ca_entry *first, *own, *foreign, *back;
 
 	scene_start_offline(3, CA_LEVEL_1_4);
 	first = first_at(2);
 	foreign = renewed_at(1, first);
-	own = renewed_at(2, foreign);
+	back = renewed_at(2, foreign);
+	own = renewed_at(2, first_at(1));
 	ORDER(cmd_suspend(2));
+	/* Otherwise any later sweep would take it, for its revoked parent. */
+	assert_true(is_revoked(back));
+	assert_int_equal(revoked_by(back), w.index);
 	ORDER(cmd_lift_suspension(2));
 	assert_true(is_revoked(foreign));
 	assert_false(is_revoked(own) || is_revoked(first));
