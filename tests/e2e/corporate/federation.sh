@@ -112,6 +112,7 @@ check "the alarm ends" wait_for 20 alarm_over east 'is stale'
 
 node_kill west
 far_serves far 10 b c
+must "east fetches that bundle" wait_for 20 asked $(($(wc -l <far/requests) + 2))
 fails "east alone changes nothing" 'needs a quorum'
 far_presents c "URI:$ID"
 check "but it follows the endpoint to a root that is not logged" wait_for 20 asked $(($(wc -l <far/requests) + 3))
