@@ -50,7 +50,7 @@ def restored_at_level_9(w):
 
 
 def clock_behind_in_1_3(w, _):
-    return any("1.3.0" in r.wrong_clocks for r in w.model.revocations)
+    return any("1.3.0" in r.wrong_clocks.values() for r in w.model.revocations)
 
 
 KNOWN = [
@@ -269,7 +269,7 @@ KNOWN = [
         "old-wrong-clock-claims-refusal",
         "a node of 1.3.0 with a clock from before an issuer began calls that issuer's CRL complete",
         r"L11: `revoke` says .*by CRL`",
-        lambda w, r: "1.3.0" in r.wrong_clocks,
+        lambda w, r: "1.3.0" in r.wrong_clocks.values(),
     ),
     Failure(
         "old-wrong-clock-loses-revocation",

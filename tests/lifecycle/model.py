@@ -155,7 +155,7 @@ class Revocation:
     time: float = 0
     journaled: bool = False  # there was no quorum at that time
     level: int = 0  # the feature level at that time
-    wrong_clocks: tuple = ()  # the releases of the nodes whose clock was wrong then
+    wrong_clocks: dict = field(default_factory=dict)  # {node: release}, of those that had one then
     reached: set = field(default_factory=set)  # offline nodes that sign and take CRLs for it
     lifts: list = field(default_factory=list)  # that name its block
 
@@ -380,7 +380,7 @@ class Model:
     def receive(self, r):
         r.time, r.journaled = self.now(), not r.held_by & set(self.quorum())
         r.level = self.level
-        r.wrong_clocks = tuple(n.release for n in self.nodes if n.clock_is_wrong)
+        r.wrong_clocks = {n: n.release for n in self.nodes if n.clock_is_wrong}
         if r.journaled and self.level >= 8:
             r.reached = {n for n in r.held_by if not n.behind}
         for c in self.certificates if r.kind in ("issuer", "suspension") else ():
@@ -428,8 +428,11 @@ class Model:
     def listed_offline(self, c, node):
         """Its issuer's node and this one were both given a revocation of it without a quorum."""
         signer = node if c.long_lived else c.node
+        # A node with a wrong clock may neither sign nor take the CRL while the command runs.
+        pair = set() if signer is node else {signer, node}
+        carried = [r for r in c.covered_by if not pair & r.wrong_clocks.keys()]
         return not (signer.witness or c.unrecorded) and any(
-            {signer, node} <= r.reached and c.time <= r.time for r in c.covered_by
+            {signer, node} <= r.reached and c.time <= r.time for r in carried
         )
 
     def refused(self, c, node):
