@@ -194,6 +194,8 @@ check "its sidecar is ready" wait_for 60 pod_ready east shop/box
 check "it reaches the server" wait_for 60 ask east $NET.124
 expect 0 "and is known there, too" "URI=spiffe://$TRUST_DOMAIN/ns/shop/sa/box" ask east $NET.124
 check "and has never asked for one" grep -q 'file mounted certificates' "$T/log/box"
+holds_no_rule() { q status -o json | holds '.deny_rules.held == []'; }
+must "the deny rule has outlasted its lift by issuer-settle" wait_for 150 holds_no_rule
 check "doctor still finds nothing" no_findings east
 
 check "that was the page, in its order" all_typed "$TUTORIAL" 1.

@@ -81,7 +81,8 @@ def lift(w, force):
         words = ["issuer", "suspend", node.name, "--lift"]
         words += [] if number == present else ["--node", number]
         may_lack = number != present or not m.whole() or m.may_lack_journal()
-        allow = (0,) if all(n in m.quorum() for n in m.nodes if n is not node) else (0, 1)
+        told = [n for n in m.nodes if n is not node or number != present]
+        allow = (0,) if all(n in m.quorum() for n in told) else (0, 1)
         if not change(w, *words, allow=allow, refusal=LACKS_REVOCATIONS if may_lack else None):
             if force == "no" and number == present:
                 return
