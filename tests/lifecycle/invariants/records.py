@@ -21,7 +21,9 @@ def compare(c, record, source):
     elif shown and not possible:
         yield Violation("L8", f"{source} shows {c.name} as revoked: {revoked}", c)
     elif revoked and "by" in revoked and revoked.get("logged", True):
-        if sorted(revoked["by"] or []) not in [sorted(r.by) for r in possible]:
+        # Of a revocation whose journal was lost, the log has only the CRL entry.
+        signers = [sorted(r.by) for r in possible] + [[] for r in c.perhaps_by if not r.logged]
+        if sorted(revoked["by"] or []) not in signers:
             yield Violation("L8", f"{source} says that {revoked['by']} revoked {c.name}", c)
 
 
