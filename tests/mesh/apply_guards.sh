@@ -93,12 +93,14 @@ expect 6 "apply runs again" 'let your GitOps controller sync' prod
 same "neither object has changed" "$before" "$(others_objects)"
 annotated() { istio get "$1" -o json | holds --arg key "$2" '.metadata.annotations[$key] | test("^disabled$|Prune=false")'; } # object key
 must "Flux has synced the namespace" istio label namespace/istio-system kustomize.toolkit.fluxcd.io/name=infra
+must "from a manifest without our annotation" istio annotate namespace/istio-system kustomize.toolkit.fluxcd.io/prune-
 must "and Argo CD the Secret" istio annotate secret/istiod-tls argocd.argoproj.io/tracking-id=infra
 expect 6 "apply protects them" 'keep the GitOps controller from pruning the Namespace istio-system' prod
 check "from Flux" annotated namespace/istio-system kustomize.toolkit.fluxcd.io/prune
 check "and from Argo CD" annotated secret/istiod-tls argocd.argoproj.io/sync-options
-expect 6 "and does so only once" 'let your GitOps controller sync' prod
-check "as its output shows" no_match pruning "$T/said"
+before=$(others_objects)
+expect 6 "apply runs once more" 'let your GitOps controller sync' prod
+same "and leaves both as they are" "$before" "$(others_objects)"
 
 values=$T/reader/prod/rendered/prod/values/quorate.yaml
 printf '<<<<<<< ours\n[\n' >>"$values"

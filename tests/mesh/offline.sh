@@ -26,8 +26,8 @@ remote_mesh_new
 must "connections get a limited duration" typed_shared DestinationRule s/60s/2s/
 must "except those to istiod" typed DestinationRule
 must "Envoys subscribe to CRLs" typed_shared revocation.yaml
-must "istio-system is left to the primary, for ztunnel" \
-	approved cluster set-jwks primary --from-node --namespaces '*,istio-system'
+expect 0 "istio-system is left to the primary, for ztunnel" 'already in effect' \
+	q cluster set-jwks primary --from-node --namespaces '*,istio-system'
 
 # ---- The nodes are cut apart, and restart ----
 
