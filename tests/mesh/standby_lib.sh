@@ -135,10 +135,16 @@ primary_node_new() { # address
 	must "and votes" wait_for 60 node_voter primary
 }
 
+has_istiod_certificate() { # cluster
+	kubectl --context "$1" --namespace istio-system get secret istiod-tls -o json | holds '.data["tls.crt"] | length > 0'
+}
+
 primary_istiod_new() { # address
 	sed -i "s/${ADDR[istiod-primary]}/$1/" "$T/reader/saved/remote/istiod-remote.json"
 	must "it gets istiod" runbook istiod-primary.json
-	must "which runs, at a new address" istiod_runs primary "$1"
+	# A kubelet would hold the pod back until then.
+	must "the new node fills istiod's Secret" wait_for 60 has_istiod_certificate primary
+	must "istiod runs, at a new address" istiod_runs primary "$1"
 	must "it gets the mesh's configuration" runbook create-remote-secret
 }
 
