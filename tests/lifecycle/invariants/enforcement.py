@@ -16,7 +16,10 @@ def faults_between(w, earlier, later):
 
 def crls_only_grow(w):
     """R2.  It is not repeated, because a later CRL does not make up for a wrong one."""
-    issuers = {c.leaf.issuer for c in w.model.certificates}
+    # The log takes no offline CRL of a revoked issuer, so that goes with a node's volume.
+    m = w.model
+    ended = [r for r in m.revocations if r.kind == "issuer" and r.time < (m.restore_time or 0)]
+    issuers = {c.leaf.issuer for c in m.certificates if not any(r in c.covered_by for r in ended)}
     for node in w.model.running():
         response = w.http(node, 8080, "/crl.pem")
         crls = w.verifiers.go.ask(list=True, crls=response.text) if response.status == 200 else []
