@@ -29,12 +29,10 @@ enum code everywhere_client(
 	return session_client(s, servers, n, 0, out, e);
 }
 
-static bool issuer_revoked(json_t *view, const char *key_id)
+static bool is_over(json_t *view, const char *key_id)
 {
-	const json_t *row =
-	    output_find(json_object_get(view, "issuers"), "key_id", key_id);
-
-	return strcmp(output_string(row, "state"), "revoked") == 0;
+	return view_issuer_is_over(
+	    output_find(json_object_get(view, "issuers"), "key_id", key_id));
 }
 
 bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
@@ -53,7 +51,7 @@ bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
 		const char *issuer = output_string(row, "issuer");
 
 		if ((dirty < index && what == EVERYWHERE_CRLS) ||
-		    issuer_revoked(view, issuer) ||
+		    is_over(view, issuer) ||
 		    unlisted_for_good(view, issuer))
 			continue;
 		if (output_number(row, "content_index") <

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/change/change.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
 
 #define SOONER                                                                 \
@@ -71,7 +72,7 @@ enum code revoke_check_issuers(
 		const json_t *holders = json_object_get(issuer, "holders");
 
 		if (!is_waiting(s, crl, index, earlier) ||
-		    strcmp(output_string(issuer, "state"), "revoked") == 0)
+		    view_issuer_is_over(issuer))
 			continue;
 		if (holders != NULL && json_array_size(holders) == 0)
 			return err_set(e, E_CONFLICT,

@@ -113,22 +113,27 @@ static bool is_key_id(const char *id, const char *word)
 	       (len >= LOOK_HASH_LEN || id[len] == '\0');
 }
 
+bool view_issuer_is_over(const json_t *row)
+{
+	const char *end = output_string(row, "not_after");
+	char now[32];
+
+	time_text_s(now, clock_unix_ms() / 1000);
+	return strcmp(output_string(row, "state"), "revoked") == 0 ||
+	       (end[0] != '\0' && strcmp(end, now) <= 0);
+}
+
 /* A node has one for each year, and an istiod may still sign with the CA before
  * its last one. */
 static bool is_meant(const json_t *row, const char *word, const char *state)
 {
-	const char *has = output_string(row, "state");
-	char now[32];
-
 	if (is_key_id(output_string(row, "key_id"), word))
 		return true;
-	time_text_s(now, clock_unix_ms() / 1000);
 	if (strcmp(output_string(row, "name"), word) != 0)
 		return false;
 	/* A selection also takes what others renewed of an ended issuer's. */
 	return state[0] == '\0' ||
-	       (strcmp(has, "revoked") != 0 && strcmp(has, state) != 0 &&
-		   strcmp(output_string(row, "not_after"), now) > 0);
+	       (!view_issuer_is_over(row) && strcmp(output_string(row, "state"), state) != 0);
 }
 
 enum code view_issuers(json_t *view, const char *word, const char *state,

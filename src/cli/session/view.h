@@ -19,6 +19,8 @@ enum code view_member(
  * what was meant. */
 enum code view_need(json_t *view, const char *list, const char *name,
     json_t **out, struct err *e) MUST_CHECK;
+/* The issuer is revoked or has expired, so it signs no more CRLs. */
+bool view_issuer_is_over(const json_t *row);
 /* Onto out: the issuer with that key id, or its first digits; or all of that
  * name that live and are not in that state yet.  Unless state is empty, they
  * must be of one node or one istiod.  Unless node is 0, only its own count. */
