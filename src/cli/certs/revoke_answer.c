@@ -18,7 +18,7 @@
 #include "cli/session/others.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 #include "json/json.h"
 #include "json/suspension.h"
 

@@ -9,7 +9,7 @@
 #include "cli/certs/revoke_idle.h"
 #include "cli/kube/deny_context.h"
 #include "cli/term/output.h"
-#include "json/deny_marks.h"
+#include "deny/deny_marks.h"
 #include "wire/wire.h"
 
 static bool rule_of(char rule[DENY_RULE_SIZE], const struct session *s,

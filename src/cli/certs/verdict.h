@@ -7,7 +7,7 @@
 
 #include "ca/model/types.h"
 #include "cli/certs/node_answer.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 
 struct verdict_member {
 	uint64_t id;

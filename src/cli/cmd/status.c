@@ -12,7 +12,7 @@
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
-#include "json/health.h"
+#include "verdict/health.h"
 #include "json/json.h"
 
 /* Only its owner has the operator's certificate.  Nodes look at its key, and

@@ -10,7 +10,7 @@
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
-#include "json/health_facts.h"
+#include "verdict/health_facts.h"
 #include "json/json.h"
 
 #define PODS_SHOWN 10

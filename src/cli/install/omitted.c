@@ -7,7 +7,7 @@
 #include "cli/install/objects.h"
 #include "cli/install/stated_values.h"
 #include "cli/term/shell_word.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 
 /* ---- The section mesh ---- */
 

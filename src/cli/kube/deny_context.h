@@ -4,7 +4,7 @@
 #define QUORATE_CLI_KUBE_DENY_CONTEXT_H
 
 #include "cli/cli.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 
 struct deny_context {
 	char cluster[CA_NAME_MAX + 1];

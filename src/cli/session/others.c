@@ -7,7 +7,7 @@
 #include "cli/session/survey.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
-#include "json/health.h"
+#include "verdict/health.h"
 #include "json/json.h"
 
 struct round {

@@ -1,7 +1,7 @@
 #include "front/api/enforcement.h"
 
 #include "base/text.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 #include "wire/wire.h"
 
 /* rule may be NULL.  *out is for the caller to drop, also after an error. */

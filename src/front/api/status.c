@@ -14,7 +14,7 @@
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
 #include "json/join_request.h"
-#include "json/health.h"
+#include "verdict/health.h"
 #include "pki/crl_notice.h"
 #include "pki/far_key.h"
 #include "pki/pki.h"

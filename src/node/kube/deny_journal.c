@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/model/blocks.h"
-#include "json/deny_marks.h"
+#include "deny/deny_marks.h"
 #include "node/core/node.h"
 #include "node/kube/exposed.h"
 

@@ -3,7 +3,7 @@
 #ifndef QUORATE_NODE_KUBE_DENY_LEDGER_H
 #define QUORATE_NODE_KUBE_DENY_LEDGER_H
 
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 #include "node/kube/deny_journal.h"
 
 struct node;

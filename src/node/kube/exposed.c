@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
 #include "node/offline/lacking.h"

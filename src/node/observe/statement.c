@@ -7,7 +7,7 @@
 #include "base/metrics.h"
 #include "base/text.h"
 #include "ca/model/listing.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 #include "json/json.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "../fuzz.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

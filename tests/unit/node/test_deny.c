@@ -1,8 +1,8 @@
 /* From blocks to a deny policy, and when a rule may go. */
 #include "../test.h"
 
-#include "json/deny_marks.h"
-#include "json/deny_policy.h"
+#include "deny/deny_marks.h"
+#include "deny/deny_policy.h"
 #include "node/kube/deny_lift.h"
 
 #define CART "td/ns/shop/sa/cart"

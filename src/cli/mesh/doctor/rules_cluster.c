@@ -4,7 +4,7 @@
 
 #include "cli/mesh/doctor/rules_parts.h"
 #include "ca/model/restorable.h"
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 #include "json/json.h"
 
 /* Istio's name for a cluster that was given none. */

@@ -2,7 +2,7 @@
  * command: an issuer's revocation, or a block whose deny rule outlasts its
  * lift. */
 #include "cli/mesh/doctor/rules_parts.h"
-#include "json/health.h"
+#include "verdict/health.h"
 
 static bool runs_pod(const json_t *workload, const json_t *stranded)
 {

@@ -1,4 +1,4 @@
-#include "json/deny_marks.h"
+#include "deny/deny_marks.h"
 
 #include <stdio.h>
 #include <stdlib.h>

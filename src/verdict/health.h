@@ -1,8 +1,8 @@
 /* health.h -- The verdict on a trust domain: is it healthy, what do users of
  * the mesh notice, and what is the next step?  The web UI and `quorate status`
  * both show it.  A pure function; any thread. */
-#ifndef QUORATE_JSON_HEALTH_H
-#define QUORATE_JSON_HEALTH_H
+#ifndef QUORATE_VERDICT_HEALTH_H
+#define QUORATE_VERDICT_HEALTH_H
 
 #include <jansson.h>
 

@@ -1,7 +1,7 @@
 /* health_facts.h -- What health.c needs of a status, parsed once.  A member
  * that an older release does not send reads as its harmless value. */
-#ifndef QUORATE_JSON_HEALTH_FACTS_H
-#define QUORATE_JSON_HEALTH_FACTS_H
+#ifndef QUORATE_VERDICT_HEALTH_FACTS_H
+#define QUORATE_VERDICT_HEALTH_FACTS_H
 
 #include <jansson.h>
 

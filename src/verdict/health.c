@@ -1,10 +1,10 @@
-#include "json/health.h"
+#include "verdict/health.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "json/health_facts.h"
+#include "verdict/health_facts.h"
 #include "json/json.h"
 
 #define RUNBOOKS "docs/runbooks/"

@@ -3,8 +3,8 @@
  *
  * A rule is an Istio principal.  A set of rules is a JSON object that has them
  * as its keys; NULL is an empty one. */
-#ifndef QUORATE_JSON_DENY_POLICY_H
-#define QUORATE_JSON_DENY_POLICY_H
+#ifndef QUORATE_DENY_DENY_POLICY_H
+#define QUORATE_DENY_DENY_POLICY_H
 
 #include <jansson.h>
 

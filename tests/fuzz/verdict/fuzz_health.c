@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../fuzz.h"
-#include "json/health.h"
+#include "verdict/health.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

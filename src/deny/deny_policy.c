@@ -1,11 +1,11 @@
-#include "json/deny_policy.h"
+#include "deny/deny_policy.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "ca/model/names.h"
-#include "json/deny_marks.h"
+#include "deny/deny_marks.h"
 #include "json/json.h"
 
 #define WAYPOINTS "-waypoints"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json/health.h"
+#include "verdict/health.h"
 
 #define SELF                                                                   \
 	"{'id':1,'cluster':'east','state':'voter','self':true,"                \

@@ -4,8 +4,8 @@
  * Marks are a JSON object with a key for each rule and block: true while the
  * block stands, and false once it is lifted.  False is final, so writers do not
  * fight. */
-#ifndef QUORATE_JSON_DENY_MARKS_H
-#define QUORATE_JSON_DENY_MARKS_H
+#ifndef QUORATE_DENY_DENY_MARKS_H
+#define QUORATE_DENY_DENY_MARKS_H
 
 #include <jansson.h>
 #include <stdbool.h>

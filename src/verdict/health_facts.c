@@ -1,4 +1,4 @@
-#include "json/health_facts.h"
+#include "verdict/health_facts.h"
 
 #include <string.h>
 
