@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "ca/model/names.h"
-#include "cli/cmd/dev_node.h"
+#include "cli/dev_node.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "datadir/datadir.h"

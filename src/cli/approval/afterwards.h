@@ -4,7 +4,7 @@
 #define QUORATE_CLI_APPROVAL_AFTERWARDS_H
 
 #include "cli/approval/request.h"
-#include "cli/cmd/member_removed.h"
+#include "cli/members/member_removed.h"
 
 struct afterwards {
 	struct session *s;

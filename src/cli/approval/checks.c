@@ -12,7 +12,7 @@
 #include "cli/change/left.h"
 #include "cli/change/precheck.h"
 #include "cli/change/restoring.h"
-#include "cli/cmd/approve.h"
+#include "cli/admission/approve.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/issuers/shared_cert.h"
 #include "cli/issuers/successors.h"

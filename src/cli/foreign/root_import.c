@@ -2,7 +2,7 @@
  * trusts, while a mesh moves from them to us
  * (docs/how-to/migrate-from-istiod.md). */
 #include "cli/foreign/plan.h"
-#include "cli/cmd/issuer_end.h"
+#include "cli/foreign/root_import.h"
 #include "cli/keys/ca_key.h"
 #include "cli/kube/mesh.h"
 #include "cli/session/root_key.h"

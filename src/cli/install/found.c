@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
-#include "cli/cmd/init_chart.h"
+#include "cli/founding/init_chart.h"
 #include "cli/domain/directory.h"
 #include "cli/install/founding.h"
 #include "cli/keys/key_uri.h"

@@ -7,8 +7,8 @@
 
 #include "ca/apply/standing.h"
 #include "cli/change/change.h"
-#include "cli/cmd/approve.h"
-#include "cli/cmd/invite.h"
+#include "cli/admission/approve.h"
+#include "cli/admission/invite.h"
 #include "cli/recovery/journal.h"
 #include "cli/recovery/recovery_pod.h"
 #include "cli/change/recovery.h"

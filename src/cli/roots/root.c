@@ -1,5 +1,6 @@
 /* quorate root: the command table, and root sign-crl. */
-#include "cli/cmd/issuer_end.h"
+#include "cli/foreign/root_import.h"
+#include "cli/roots/root_rotate.h"
 #include "cli/roots/root_passphrase.h"
 #include "cli/roots/root_renew.h"
 #include "cli/keys/ca_key.h"

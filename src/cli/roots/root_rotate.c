@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "cli/change/change.h"
 #include "cli/keys/ca_key.h"
-#include "cli/cmd/issuer_end.h"
+#include "cli/roots/root_rotate.h"
 #include "cli/certs/cutoff.h"
 #include "cli/keys/key_uri.h"
 #include "cli/roots/root_next.h"

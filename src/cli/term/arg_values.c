@@ -49,3 +49,22 @@ enum code cli_duration(const char *text, uint64_t *out_s, struct err *e)
 	    "1h30m or 7d",
 	    text, is_one ? " of whole seconds" : "");
 }
+
+size_t cli_sets(
+    const struct cli_args *a, const char *set[CLI_SETS_MAX], char listen[64])
+{
+	const char *v = cli_value(a, "--listen");
+	size_t n = 0;
+
+	if (v != NULL) {
+		snprintf(listen, 64, "listen=%s", v);
+		set[n++] = listen;
+	}
+	for (size_t i = 0; n < CLI_SETS_MAX; i++) {
+		v = cli_nth(a, "--set", i);
+		if (v == NULL)
+			break;
+		set[n++] = v;
+	}
+	return n;
+}

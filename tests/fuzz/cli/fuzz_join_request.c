@@ -2,7 +2,7 @@
  * good, for whoever holds a token can make one. */
 #include <stdlib.h>
 
-#include "cli/cmd/approve.h"
+#include "cli/admission/approve.h"
 #include "../fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

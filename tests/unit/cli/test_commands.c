@@ -1,7 +1,7 @@
 /* Commands against a node's answers: what is printed, and what is signed. */
 #include "ca/ca.h"
-#include "cli/cmd/approve.h"
-#include "cli/cmd/tokens.h"
+#include "cli/admission/approve.h"
+#include "cli/admission/tokens.h"
 #include "desk.h"
 
 #include <fcntl.h>

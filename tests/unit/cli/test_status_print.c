@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/cmd/status_print.h"
+#include "cli/status/status_print.h"
 
 /* The caller frees it. */
 static char *printed(const char *ztunnel)

@@ -1,6 +1,6 @@
 /* quorate issuer suspend: has the mesh refuse all that a cluster's nodes have
  * certified, and lifts that. */
-#include "cli/cmd/issuer_suspend.h"
+#include "cli/issuers/commands/issuer_suspend.h"
 
 #include <string.h>
 
@@ -13,7 +13,7 @@
 #include "cli/certs/suspension_result.h"
 #include "cli/change/change.h"
 #include "cli/change/deliver.h"
-#include "cli/cmd/issuer_end.h"
+#include "cli/issuers/commands/issuer_end.h"
 #include "cli/session/local.h"
 #include "cli/session/standing.h"
 #include "cli/term/near.h"

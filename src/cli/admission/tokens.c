@@ -1,4 +1,4 @@
-#include "cli/cmd/tokens.h"
+#include "cli/admission/tokens.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,18 +5,18 @@
  * signatures it would cost one approval for the token and one for the node, so
  * the second way is taken, and the token never enters the log: the nodes know
  * an approved node by its keys. */
-#include "cli/cmd/invite.h"
+#include "cli/admission/invite.h"
 
 #include <string.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "cli/change/change.h"
-#include "cli/cmd/approve.h"
-#include "cli/cmd/token.h"
+#include "cli/admission/approve.h"
+#include "cli/admission/token.h"
 #include "cli/keys/pkcs11_uri.h"
 #include "cli/kube/kube_node.h"
-#include "cli/cmd/tokens.h"
+#include "cli/admission/tokens.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"

@@ -1,4 +1,4 @@
-#include "cli/cmd/heir_request.h"
+#include "cli/members/heir_request.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -11,8 +11,8 @@
 #include "base/network.h"
 #include "ca/model/address.h"
 #include "ca/model/heirs.h"
-#include "cli/cmd/invite.h"
-#include "cli/cmd/token.h"
+#include "cli/admission/invite.h"
+#include "cli/admission/token.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "datadir/heir.h"

@@ -1,4 +1,4 @@
-#include "cli/cmd/approve.h"
+#include "cli/admission/approve.h"
 
 #include <string.h>
 
@@ -7,13 +7,13 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/change/change.h"
-#include "cli/cmd/invite.h"
+#include "cli/admission/invite.h"
 #include "cli/kube/kube_node.h"
 #include "cli/issuers/shared_cert.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
-#include "cli/cmd/tokens.h"
+#include "cli/admission/tokens.h"
 #include "cli/session/view.h"
 #include "pki/issuer_keys.h"
 #include "pki/fit.h"

@@ -1,6 +1,6 @@
 /* member_restore.c -- Has a new node make its keys on the empty volume, checks
  * that it will open the lost node's, and signs the order. */
-#include "cli/cmd/member_restore.h"
+#include "cli/members/member_restore.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "cli/change/change.h"
 #include "cli/change/order.h"
 #include "cli/change/restoring.h"
-#include "cli/cmd/heir_request.h"
+#include "cli/members/heir_request.h"
 #include "cli/session/local.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"

@@ -1,4 +1,4 @@
-#include "cli/cmd/dev_node.h"
+#include "cli/dev_node.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* member_address.c -- Works out a node's new addresses from the command line or
  * its Helm release, checks them, and signs them. */
-#include "cli/cmd/member_address.h"
+#include "cli/members/member_address.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
-#include "cli/cmd/status_print.h"
+#include "cli/status/status_print.h"
 
 #include <string.h>
 
 #include "base/clock.h"
 #include "cli/certs/stranded.h"
-#include "cli/cmd/status_restore.h"
+#include "cli/status/status_restore.h"
 #include "cli/roots/rotation.h"
 #include "cli/session/others.h"
 #include "cli/term/look.h"

@@ -1,5 +1,5 @@
 /* init_chart.c -- Talks to the first node through its Secret. */
-#include "cli/cmd/init_chart.h"
+#include "cli/founding/init_chart.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
-#include "cli/cmd/member_removed.h"
+#include "cli/members/member_removed.h"
 
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cli/cmd/issuer_share.h"
+#include "cli/issuers/issuer_share.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"

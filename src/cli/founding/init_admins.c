@@ -1,5 +1,5 @@
 /* init_admins.c -- Reads and checks the options of init_admins.h. */
-#include "cli/cmd/init_admins.h"
+#include "cli/founding/init_admins.h"
 
 #include <limits.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "cli/certs/stranded.h"
 #include "cli/certs/unrenewed.h"
-#include "cli/cmd/status_print.h"
+#include "cli/status/status_print.h"
 #include "cli/session/current.h"
 #include "cli/session/others.h"
 #include "cli/term/leaf.h"

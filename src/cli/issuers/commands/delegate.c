@@ -4,7 +4,7 @@
  * Its key is made here and lies in another Secret beside that one until every
  * cluster has its CRL.  So nothing of it stays here, and whatever interrupts
  * the command, the next one goes on with that key. */
-#include "cli/cmd/delegate.h"
+#include "cli/issuers/commands/delegate.h"
 
 #include <string.h>
 #include <unistd.h>

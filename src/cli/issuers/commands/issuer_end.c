@@ -1,5 +1,5 @@
 /* quorate issuer retire and revoke: acts on who may sign. */
-#include "cli/cmd/issuer_end.h"
+#include "cli/issuers/commands/issuer_end.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +12,7 @@
 #include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
+#include "cli/roots/root_rotate.h"
 #include "cli/session/root_key.h"
 #include "cli/change/unlisted.h"
 #include "cli/session/view.h"

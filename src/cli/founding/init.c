@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
-#include "cli/cmd/init_admins.h"
-#include "cli/cmd/init_chart.h"
+#include "cli/founding/init_admins.h"
+#include "cli/founding/init_chart.h"
 #include "cli/keys/ca_key.h"
 #include "cli/keys/key_uri.h"
 #include "cli/keys/kms_file.h"
@@ -225,25 +225,6 @@ static enum code take_recovery(
 	if (rc != E_OK || p->level == 0 || p->recovery_cluster.len == 0)
 		return rc;
 	return ca_level_check(p->level, CA_LEVEL_1_2, RECOVERY_CLUSTER, e);
-}
-
-size_t cli_sets(
-    const struct cli_args *a, const char *set[CLI_SETS_MAX], char listen[64])
-{
-	const char *v = cli_value(a, "--listen");
-	size_t n = 0;
-
-	if (v != NULL) {
-		snprintf(listen, 64, "listen=%s", v);
-		set[n++] = listen;
-	}
-	for (size_t i = 0; n < CLI_SETS_MAX; i++) {
-		v = cli_nth(a, "--set", i);
-		if (v == NULL)
-			break;
-		set[n++] = v;
-	}
-	return n;
 }
 
 /* ---- A first node that the Helm chart installed ---- */

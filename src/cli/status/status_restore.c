@@ -1,4 +1,4 @@
-#include "cli/cmd/status_restore.h"
+#include "cli/status/status_restore.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* quorate issuer share: the issuer of long-lived certificates
  * (docs/how-to/long-lived-certificates.md). */
-#include "cli/cmd/issuer_share.h"
+#include "cli/issuers/issuer_share.h"
 
 #include <string.h>
 #include <unistd.h>
