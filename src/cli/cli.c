@@ -14,6 +14,7 @@
 #include "cli/change/order_optional.h"
 #include "cli/session/session.h"
 #include "cli/issuers/successors.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 const struct cli_family cli_families[] = {
@@ -373,7 +374,7 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 		help_command(out, family, a.command);
 		return flushed(&a, EXIT_DONE);
 	}
-	if (rc == E_OK)
+	if (rc == E_OK && (rc = wait_take_timeout(&a, &e)) == E_OK)
 		rc = run(&a, &e);
 	(void)fflush(out); /* both streams may go to one file */
 	if (rc == E_INVAL && strncmp(e.text, "usage: ", 7) == 0)

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "base/fs.h"
 #include "base/platform.h"
 #include "base/text_file.h"
+#include "cli/term/wait.h"
 
 #define NO_PROGRAM 127
 #define WATCH_MS 100
@@ -97,7 +97,7 @@ enum code dev_node_watch(const char *log, struct err *e)
 {
 	int status = 0;
 
-	(void)poll(NULL, 0, WATCH_MS);
+	wait_pause(WATCH_MS);
 	if (waitpid(node, &status, WNOHANG) != node)
 		return E_OK;
 	node = 0;

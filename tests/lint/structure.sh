@@ -10,6 +10,8 @@ cd "$ROOT" || exit
 check "includes follow the layer table" tests/lint/layers.sh
 check "calls follow the layer table" tests/lint/calls.sh "$B"
 check "the command's Linux-only calls are in platform.c" tests/lint/platform.sh "$B"
+same "only wait.c sleeps in the command" src/cli/term/wait.c \
+	"$(grep -rlE '\b(u|nano)?sleep\(|poll\(NULL' src/cli)"
 check "the documented code paths exist" tests/lint/way.sh
 check "each failure mode has a test of its alerts" tests/lint/alerts.sh
 check "each log field has one type" tests/lint/log_fields.sh

@@ -8,7 +8,6 @@
 #include "cli/admission/invite.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "base/text.h"
 #include "cli/change/change.h"
@@ -18,6 +17,7 @@
 #include "cli/kube/kube_node.h"
 #include "cli/admission/tokens.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
 
@@ -66,12 +66,11 @@ static enum code wait_at_nodes(
 
 	tokens_id(id, &i->token.t);
 	hex_encode(hex, id, sizeof(id));
-	for (int n = 0; rc == E_NOTFOUND && n < KUBE_NODE_PATIENCE_S; n++) {
-		sleep(n > 0);
-		rc = approve_find(i->a, i->s, hex, r, e);
-	}
-	if (rc == E_NOTFOUND)
-		kube_node_hint(&i->k, e);
+	WAIT_LOOP(w, .what = "the node's join request",
+	    .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL)
+		if ((rc = approve_find(i->a, i->s, hex, r, e)) != E_NOTFOUND)
+			return rc;
+	kube_node_hint(&i->k, e);
 	return rc;
 }
 

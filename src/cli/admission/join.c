@@ -1,14 +1,13 @@
 /* quorate join: one more node asks to be taken in. */
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 #include "base/fs.h"
 #include "cli/session/session.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "client/join.h"
 #include "datadir/datadir.h"
 #include "datadir/stage.h"
@@ -171,12 +170,10 @@ static enum code wait_approved(struct cli_args *a, const char *data,
     struct datadir *p, struct join *j, uint64_t *id, struct err *e)
 {
 	bool once = cli_flag(a, "--no-wait");
-	const struct timespec pause = {
-	    JOIN_ASK_MS / 1000, JOIN_ASK_MS % 1000 * 1000000L};
 	struct join_answer said;
 	int told = 0, refused = 0;
 
-	for (;;) {
+	WAIT_LOOP(w, .limit_ms = WAIT_FOREVER, .pause_ms = JOIN_ASK_MS) {
 		struct err one = {0};
 		enum code rc =
 		    join_poll(j, buf_span(&p->join_request), &said, &one);
@@ -191,20 +188,17 @@ static enum code wait_approved(struct cli_args *a, const char *data,
 			    said.approved ? 2 : 1, "");
 		join_answer_free(&said);
 		if (rc == E_OK && (done || once))
-			return E_OK;
+			break;
 		refused = rc == E_OK || passing(rc) ? 0 : refused + 1;
 		if (refused == REFUSALS)
 			return err_set(e, rc, "%s", one.text);
 		if (rc != E_OK && refused == 0)
 			tell_progress(a, p->config.cluster, &told, 3, one.text);
 		if (once && refused == 0)
-			return E_OK;
-		if (refused > 0)
-			terminal_waits(
-			    "Waiting for the servers to accept the join "
-			    "token");
-		nanosleep(&pause, NULL);
+			break;
+		w.what = refused > 0 ? "the servers to accept the join token" : NULL;
 	}
+	return E_OK;
 }
 
 static enum code wait_for(
@@ -225,7 +219,6 @@ static enum code wait_for(
 	    p.root_sha256, e);
 	if (rc == E_OK)
 		rc = wait_approved(a, data, &p, j, id, e);
-	terminal_waited();
 	join_close(j);
 	datadir_close(&p);
 	return rc;

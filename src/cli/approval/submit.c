@@ -26,6 +26,7 @@
 #include "cli/change/deliver.h"
 #include "cli/change/shun.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define LOOK "quorate audit"
@@ -439,7 +440,7 @@ const struct cli_command cli_submit[] = {
 	     "wait until every node publishes the change, also if the request "
 	     "is already applied",
 	     CLI_PLAIN},
-	    PATIENCE_OPTION, REVOKE_DENY_OPTIONS, {0}},
+	    WAIT_OPTION, REVOKE_DENY_OPTIONS, {0}},
 	.page = "docs/how-to/multi-signature-approval.md",
 	.examples = {{"Apply a request that both administrators have signed",
 	    "order-1a2b3c4d.pem --wait all"}},

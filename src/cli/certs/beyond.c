@@ -2,14 +2,11 @@
  * reach.  A member of 1.0 knows of none. */
 #include "cli/certs/beyond.h"
 
-#include <time.h>
-
-#include "base/clock.h"
 #include "cli/change/everywhere.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 
-#define POLL_MS 250
+#define STOP_MS 10000
 #define RUNBOOK "docs/runbooks/divergence-and-split-brain.md"
 
 /* The report may come from the other side, if this log has not removed it.
@@ -69,11 +66,10 @@ enum code beyond_check(struct session *s, const char *done, struct err *e)
 	return rc == E_OK ? rc : err_set(e, rc, "%s, but %s", done, why.text);
 }
 
-enum code beyond_wait(struct session *s, unsigned patience_s, const char *done,
-    bool *idle, struct err *e)
+enum code beyond_wait(
+    struct session *s, const char *done, bool *idle, struct err *e)
 {
-	const struct timespec pause = {0, POLL_MS * 1000000L};
-	uint64_t until = clock_mono_ms() + patience_s * 1000ULL, id = 0;
+	uint64_t id = 0;
 	struct client *c = NULL;
 	struct err why = {0};
 	json_t *view;
@@ -81,12 +77,11 @@ enum code beyond_wait(struct session *s, unsigned patience_s, const char *done,
 
 	if (rc == E_OK)
 		rc = everywhere_client(s, view, &c, &why);
-	while (c != NULL && (rc = ask_all(c, true, &id, &why)) != E_OK &&
-	       clock_mono_ms() < until) {
-		terminal_waits("Waiting for a removed node to stop");
-		nanosleep(&pause, NULL);
-	}
-	terminal_waited();
+	if (rc == E_OK)
+		WAIT_LOOP(
+		    w, .what = "a removed node to stop", .limit_ms = STOP_MS)
+			if ((rc = ask_all(c, true, &id, &why)) == E_OK)
+				break;
 	client_close(c);
 	*idle = id != 0;
 	if (rc != E_OK)

@@ -4,7 +4,6 @@
 #include <fts.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "ca/apply/upgrade.h"
@@ -14,6 +13,7 @@
 #include "cli/certs/imported.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "pki/certfile.h"
 #include "pki/foreign/inventory.h"
 
@@ -328,12 +328,13 @@ static enum code send_batch(struct import *m, struct span batch, struct err *e)
 	    .type = "application/octet-stream",
 	    .body = batch};
 	json_t *o = NULL;
-	enum code rc = client_json(m->s->client, CLIENT_ANY, &r, &o, e);
+	enum code rc = E_OK;
 
-	for (int i = 1; i < TRIES && (rc == E_UNAVAILABLE || rc == E_TIMEOUT);
-	     i++) {
-		nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
+	WAIT_LOOP(w, .limit_ms = WAIT_FOREVER, .pause_ms = 1000) {
 		rc = client_json(m->s->client, CLIENT_ANY, &r, &o, e);
+		if (w.rounds == TRIES ||
+		    (rc != E_UNAVAILABLE && rc != E_TIMEOUT))
+			break;
 	}
 	m->index = output_number(o, "index");
 	json_decref(o);

@@ -1,18 +1,16 @@
 #include "cli/certs/enforcement.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "cli/change/change.h"
 #include "cli/certs/inquiry.h"
 #include "cli/change/deliver.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define BRIEF_MS 2000
-#define POLL_NS 50000000L
 
 static struct inquiry_question question_of(const struct session *s,
     const struct ca_admin *commands, size_t n, uint64_t index)
@@ -160,19 +158,23 @@ static enum code ask_briefly(struct inquiry *in, bool *merging, struct err *e)
 {
 	uint64_t until_ms = 0;
 	bool extended = false;
-	enum code rc;
+	enum code rc = E_OK;
 
-	while ((rc = inquiry_ask(in, false, e)) == E_OK) {
-		bool late = until_ms != 0 && clock_mono_ms() >= until_ms;
-		bool carried = !(late && extended) && inquiry_carry(in);
+	/* The time counts from the first answers, and once more from the first
+	 * CRL that was carried. */
+	WAIT_LOOP(w, .limit_ms = WAIT_FOREVER, .brief = true) {
+		bool late, carried;
 
+		if ((rc = inquiry_ask(in, false, e)) != E_OK)
+			break;
+		late = until_ms != 0 && clock_mono_ms() >= until_ms;
+		carried = !(late && extended) && inquiry_carry(in);
 		*merging |= any_is_merging(&in->facts);
 		if (until_ms == 0 || (carried && !extended))
 			until_ms = clock_mono_ms() + BRIEF_MS;
 		extended |= carried;
 		if (!carried && (late || !is_under_way(in)))
 			break;
-		(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
 	}
 	return rc;
 }
@@ -251,36 +253,34 @@ static struct backlog find_unsettled(
 	return left;
 }
 
-static enum code wait_settled(
-    struct inquiry *in, struct patience *p, struct err *e)
+static enum code wait_settled(struct inquiry *in, struct err *e)
 {
 	struct crl_verdict first = {0};
-	struct buf names = {0};
-	enum code rc;
+	struct buf names CLEANUP(buf_free) = {0};
+	unsigned spent_s = 0;
 
-	while ((rc = inquiry_ask(in, true, e)) == E_OK &&
-	       !inquiry_met_old_release(in)) {
-		struct backlog left = find_unsettled(in, &names, &first);
+	WAIT_LOOP(w, .what = "every node to publish the change",
+	    .limit_ms = ENFORCEMENT_WAIT_S * 1000ULL, .log = in->s->err) {
+		enum code rc;
 
+		if (w.rounds > 1)
+			(void)inquiry_carry(in);
+		if ((rc = inquiry_ask(in, true, e)) != E_OK ||
+		    inquiry_met_old_release(in))
+			return rc;
+		w.left = find_unsettled(in, &names, &first);
 		if ((rc = buf_check(&names, e)) != E_OK || names.len == 0)
-			break;
-		if (!patience_wait(p, left, in->s->err)) {
-			rc = err_set(e, E_UNAVAILABLE,
-			    "after %u s these nodes have not published it or "
-			    "are unreachable: %.*s. For the first, %s",
-			    patience_spent_s(p), SPAN_ARG(buf_span(&names)),
-			    first.why);
-			break;
-		}
-		(void)inquiry_carry(in);
+			return rc;
+		spent_s = wait_spent_s(&w);
 	}
-	terminal_waited();
-	buf_free(&names);
-	return rc;
+	return err_set(e, E_UNAVAILABLE,
+	    "after %u s these nodes have not published it or are unreachable: "
+	    "%.*s. For the first, %s",
+	    spent_s, SPAN_ARG(buf_span(&names)), first.why);
 }
 
 enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
-    size_t n, uint64_t index, struct patience *p, bool *too_old, struct err *e)
+    size_t n, uint64_t index, bool *too_old, struct err *e)
 {
 	const struct inquiry_question q = question_of(s, commands, n, index);
 	struct inquiry *in;
@@ -291,7 +291,7 @@ enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
 	if (!q.means.by_crl)
 		return E_OK;
 	if ((rc = inquiry_open(&in, s, &q, e)) == E_OK) {
-		rc = wait_settled(in, p, e);
+		rc = wait_settled(in, e);
 		*too_old = inquiry_met_old_release(in);
 		warn_unknown(s, set_rows(s, in, &why), &why);
 	}

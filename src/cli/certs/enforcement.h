@@ -4,7 +4,9 @@
 #ifndef QUORATE_CLI_ENFORCEMENT_H
 #define QUORATE_CLI_ENFORCEMENT_H
 
-#include "cli/change/patience.h"
+#include "cli/session/session.h"
+
+#define ENFORCEMENT_WAIT_S 10 /* without progress */
 
 /* The revocation stands whatever happens in these two, so a failure is only a
  * warning.  cert: as a node shows it; nothing is done unless it is revoked. */
@@ -19,8 +21,7 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
  * cover.  It returns at once with *too_old if a node runs a release before 1.2.
  * Errors: E_UNAVAILABLE, which names the nodes that do not, and why. */
 enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
-    size_t n, uint64_t index, struct patience *p, bool *too_old,
-    struct err *e) MUST_CHECK;
+    size_t n, uint64_t index, bool *too_old, struct err *e) MUST_CHECK;
 
 /* Does a row say that a node may have issued more than the CRLs list? */
 bool enforcement_is_partial(const struct session *s);

@@ -1,7 +1,6 @@
 /* lift_report.c -- Asks every node what a lift has left of a block and of its
  * deny rule, and says that. */
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -15,11 +14,11 @@
 #include "cli/certs/revoke_deny.h"
 #include "cli/change/deliver.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 /* For so long, the nodes' removal of a rule is awaited. */
 #define REMOVAL_MS 3000
-#define POLL_NS 50000000L
 
 struct aftermath {
 	struct session *s;
@@ -409,13 +408,12 @@ static bool remove_rule(struct aftermath *m, bool *stays)
 
 static enum code await_removal(struct aftermath *m, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + REMOVAL_MS;
 	enum code rc = E_OK;
 
-	while (rc == E_OK && m->may_remove && clock_mono_ms() < until_ms) {
-		(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
-		rc = ask(m, e);
-	}
+	if (m->may_remove)
+		WAIT_LOOP(w, .limit_ms = REMOVAL_MS, .brief = true)
+			if ((rc = ask(m, e)) != E_OK || !m->may_remove)
+				break;
 	return rc;
 }
 

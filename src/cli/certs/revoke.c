@@ -25,6 +25,7 @@
 #include "cli/term/output.h"
 #include "cli/term/period.h"
 #include "cli/term/reason.h"
+#include "cli/term/wait.h"
 
 #define LOOK "quorate cert show SERIAL"
 
@@ -594,7 +595,7 @@ const struct cli_command cli_revoke[] = {
 	    {"--reason", "R", REASON_HELP, CLI_PLAIN},
 	    {"--wait", "all", "wait until every node publishes the revocation",
 		CLI_PLAIN},
-	    PATIENCE_OPTION,
+	    WAIT_OPTION,
 	    {"--out", "FILE",
 		"also save the signed revocation or lift, for `quorate submit` "
 		"at a node that cannot be reached from here",

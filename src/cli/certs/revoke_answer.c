@@ -1,7 +1,6 @@
 #include "cli/certs/revoke_answer.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "ca/model/blocks.h"
@@ -18,13 +17,13 @@
 #include "cli/session/others.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
+#include "cli/term/wait.h"
 #include "deny/deny_policy.h"
 #include "json/json.h"
 #include "json/suspension.h"
 
 /* For so long, the removal of a released rule is awaited. */
 #define REMOVAL_MS 3000
-#define POLL_NS 100000000L
 
 /* ---- A name that matches nothing ---- */
 
@@ -473,22 +472,23 @@ static bool tell_still_blocked(
 bool revoke_answer_held(
     FILE *f, struct session *s, const struct ca_revoke *lift)
 {
-	uint64_t until_ms = clock_mono_ms() + REMOVAL_MS;
 	char rule[DENY_RULE_SIZE];
 	json_t *all, *row = NULL, *one;
 	struct err why = {0};
-	enum code rc;
+	enum code rc = E_OK;
 
 	if (tell_still_blocked(f, s, lift))
 		return true;
 	if (!deny_rule_of(
 		rule, buf_span(&s->trust_domain), lift->by, lift->what))
 		return false;
-	while ((rc = others_held_rules(s, rule, &all, &why)) == E_OK &&
-	       (row = output_find(all, "rule", rule)) != NULL &&
-	       json_is_true(json_object_get(row, "released")) &&
-	       clock_mono_ms() < until_ms)
-		(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
+	WAIT_LOOP(w, .limit_ms = REMOVAL_MS, .brief = true) {
+		if ((rc = others_held_rules(s, rule, &all, &why)) != E_OK)
+			break;
+		row = output_find(all, "rule", rule);
+		if (!json_is_true(json_object_get(row, "released")))
+			break;
+	}
 	if (rc != E_OK)
 		others_tell_unknown(s->err, &why);
 	if (row == NULL || (one = json_pack("[O]", row)) == NULL)

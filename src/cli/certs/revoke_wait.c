@@ -2,13 +2,11 @@
 
 #include <string.h>
 
-#include "base/clock.h"
 #include "cli/change/change.h"
 #include "cli/certs/beyond.h"
 #include "cli/certs/enforcement.h"
 #include "cli/change/everywhere.h"
 
-#define WAIT_S 10
 #define DONE "revoked and logged"
 
 enum code revoke_wait_usage(const struct cli_args *a, struct err *e)
@@ -16,7 +14,7 @@ enum code revoke_wait_usage(const struct cli_args *a, struct err *e)
 	const char *wait = cli_value(a, "--wait");
 
 	return wait == NULL || strcmp(wait, "all") == 0
-		   ? patience_usage(a, e)
+		   ? E_OK
 		   : cli_usage(e, "--wait %.20s: expected all", wait);
 }
 
@@ -25,15 +23,13 @@ enum code revoke_wait_usage(const struct cli_args *a, struct err *e)
 enum code revoke_wait(
     struct session *s, uint64_t index, struct revoke_wait *w, struct err *e)
 {
-	struct patience p;
 	struct err why = {0};
 	bool too_old;
 	enum code rc;
 
 	if (w->lacking == NULL)
 		return err_nomem(e);
-	patience_begin(&p, s->args, WAIT_S, clock_mono_ms());
-	rc = enforcement_wait(s, w->commands, w->n, index, &p, &too_old, &why);
+	rc = enforcement_wait(s, w->commands, w->n, index, &too_old, &why);
 	/* A split brain would be the cause. */
 	if (rc != E_OK && beyond_check(s, DONE, e) != E_OK)
 		return E_UNAVAILABLE;
@@ -42,11 +38,9 @@ enum code revoke_wait(
 	w->partial = !too_old && enforcement_is_partial(s);
 	w->unasked = too_old && s->change->reach.delivery != NULL;
 	rc = everywhere_wait_lacking(s, index,
-	    w->earlier ? EVERYWHERE_ALL_CRLS : EVERYWHERE_CRLS, &p, DONE,
-	    w->lacking, e);
-	return rc == E_OK ? beyond_wait(s, patience_left_s(&p, WAIT_S), DONE,
-				&w->idle, e)
-			  : rc;
+	    w->earlier ? EVERYWHERE_ALL_CRLS : EVERYWHERE_CRLS,
+	    ENFORCEMENT_WAIT_S, DONE, w->lacking, e);
+	return rc == E_OK ? beyond_wait(s, DONE, &w->idle, e) : rc;
 }
 
 bool revoke_wait_is_complete(const struct revoke_wait *w)

@@ -15,8 +15,7 @@ struct revoke_wait {
 	bool idle;       /* out: a removed node runs, with old CRLs */
 };
 
-/* A usage error if --wait has another value than "all", or --timeout is no
- * duration. */
+/* A usage error if --wait has another value than "all". */
 enum code revoke_wait_usage(const struct cli_args *a, struct err *e) MUST_CHECK;
 
 /* Until every node publishes the revocation at that log index.

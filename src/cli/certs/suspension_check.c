@@ -6,12 +6,11 @@
 #include "ca/apply/standing.h"
 #include "ca/model/heirs.h"
 #include "cli/certs/suspension.h"
-#include "cli/change/patience.h"
 #include "cli/session/others.h"
 #include "cli/session/standing.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "json/suspension.h"
 #include "wire/wire.h"
 
@@ -198,16 +197,16 @@ static enum code check_published(
 
 static enum code await_listed(struct session *s, struct facts *f, struct err *e)
 {
-	struct patience p;
 	bool runs = false;
-	enum code rc;
+	enum code rc = E_OK;
 
-	patience_begin(&p, NULL, CONFIRM_S, clock_mono_ms());
-	while ((rc = check_listed(f, &runs, e)) == E_CONFLICT && runs &&
-	       patience_wait(&p, (struct backlog){0}, s->err) &&
-	       (rc = ask(s, f, e)) == E_OK)
-		;
-	terminal_waited();
+	WAIT_LOOP(w, .what = "the suspended node's next CRL",
+	    .limit_ms = CONFIRM_S * 1000ULL) {
+		if (w.rounds > 1 && (rc = ask(s, f, e)) != E_OK)
+			break;
+		if ((rc = check_listed(f, &runs, e)) != E_CONFLICT || !runs)
+			break;
+	}
 	return rc == E_OK ? check_published(s, f, e) : rc;
 }
 

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "ca/apply/standing.h"
@@ -14,11 +13,11 @@
 #include "cli/session/survey.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 #include "json/suspension.h"
 
 #define WAIT_MS 10000
-#define POLL_NS 50000000L
 
 /* From the worst to the best. */
 enum reach { UNREACHABLE, LACKS, UNPUBLISHED, PUBLISHED };
@@ -86,24 +85,22 @@ static bool is_worth_asking(const struct round *r, size_t server)
 static bool ask(struct client *c, size_t server, void *arg)
 {
 	struct round *r = arg;
-	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
 	uint64_t wanted = r->list.nodes[server];
-	bool again = is_worth_asking(r, server);
-	json_t *status;
 
-	while (
-	    again && client_get_json(c, "/v1/status", &status, NULL) == E_OK) {
-		uint64_t id = output_number(status, "id");
+	if (!is_worth_asking(r, server))
+		return false;
+	WAIT_LOOP(w, .limit_ms = WAIT_MS) {
+		json_auto_t *status = NULL;
+		uint64_t id;
 
-		again = counts(r, id) && (wanted == 0 || wanted == id);
-		if (again)
-			r->heard[server] =
-			    (struct heard){id, reach_of(r, status)};
-		again =
-		    again && is_coming(r, status) && clock_mono_ms() < until_ms;
-		json_decref(status);
-		if (again)
-			(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
+		if (client_get_json(c, "/v1/status", &status, NULL) != E_OK)
+			break;
+		id = output_number(status, "id");
+		if (!counts(r, id) || (wanted != 0 && wanted != id))
+			break;
+		r->heard[server] = (struct heard){id, reach_of(r, status)};
+		if (!is_coming(r, status))
+			break;
 	}
 	return false;
 }

@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "ca/apply/address.h"
@@ -19,7 +18,7 @@
 #include "cli/session/survey.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define COMMIT_MS 15000 /* to reconnect, elect and commit */
@@ -27,8 +26,6 @@
 #define EVERYWHERE_S 10
 #define SERVER_SIZE 300
 #define LOOK "quorate member list"
-
-static const struct timespec pause_between = {0, 50000000};
 
 /* ---- Reaching the nodes ---- */
 
@@ -258,21 +255,18 @@ static enum code look(struct move *ch, struct err *e)
 /* E_OK without ch->index: there is still no quorum. */
 static enum code wait_logged(struct move *ch, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + COMMIT_MS;
 	struct local_choice c = {0};
-	enum code rc;
+	enum code rc = E_OK;
 
 	ch->s->local = NULL;
 	ch->s->unkept = false;
-	do {
-		terminal_waits("Waiting for the change to be logged");
-		nanosleep(&pause_between, NULL);
+	WAIT_LOOP(w, .what = "the change to be logged", .limit_ms = COMMIT_MS) {
 		if ((rc = local_choose_now(ch->s, &c, e)) == E_OK && c.quorum)
 			rc = look(ch, e);
-	} while (ch->index == 0 && rc != E_STALE && rc != E_CONFLICT &&
-		 clock_mono_ms() < until_ms);
-	terminal_waited();
-	if (ch->index != 0 || !c.quorum || rc == E_STALE || rc == E_CONFLICT)
+		if (ch->index != 0 || rc == E_STALE || rc == E_CONFLICT)
+			return rc;
+	}
+	if (!c.quorum)
 		return rc;
 	if (rc == E_OK)
 		(void)err_set(e, E_TIMEOUT, "it is not in the log yet");
@@ -283,16 +277,15 @@ static enum code wait_logged(struct move *ch, struct err *e)
 
 static void wait_certified(struct move *ch, const char *server)
 {
-	uint64_t until_ms = clock_mono_ms() + CERTIFICATE_MS;
 	struct err why;
 
-	while (!(ch->certified =
-		       ask_once(ch->s, server, SPAN_EMPTY, &why) == E_OK) &&
-	       clock_mono_ms() < until_ms) {
-		terminal_waits("Waiting for the node's new API certificate");
-		nanosleep(&pause_between, NULL);
+	WAIT_LOOP(w, .what = "the node's new API certificate",
+	    .limit_ms = CERTIFICATE_MS) {
+		ch->certified =
+		    ask_once(ch->s, server, SPAN_EMPTY, &why) == E_OK;
+		if (ch->certified)
+			break;
 	}
-	terminal_waited();
 }
 
 /* For `submit --wait all`. */

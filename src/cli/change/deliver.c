@@ -7,9 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/clock.h"
 #include "base/thread.h"
 #include "ca/apply/suspend.h"
 #include "ca/model/blocks.h"
@@ -19,6 +17,7 @@
 #include "cli/session/survey.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 #include "wire/wire.h"
 
@@ -60,11 +59,6 @@ struct delivery {
 	atomic_size_t finished;
 	platform_semaphore progress;
 };
-
-static void pause_briefly(void)
-{
-	nanosleep(&(struct timespec){0, POLL_MS * 1000000L}, NULL);
-}
 
 /* ---- Before the command ---- */
 
@@ -266,11 +260,10 @@ static bool ask_target(struct client *c, size_t server, void *arg)
 {
 	struct delivery *d = arg;
 	struct target *t = &d->targets[server];
-	uint64_t until_ms = clock_mono_ms() + SETTLE_MS;
 
-	while (!t->silent && t->outcome < JOURNALED && !try_target(c, t, d) &&
-	       clock_mono_ms() < until_ms)
-		pause_briefly();
+	WAIT_LOOP(w, .limit_ms = SETTLE_MS, .brief = true)
+		if (t->silent || t->outcome >= JOURNALED || try_target(c, t, d))
+			break;
 	if (t->outcome == JOURNALED)
 		d->journaled = true;
 	d->finished++;
@@ -438,24 +431,20 @@ static struct target *target_of(struct delivery *d, uint64_t node)
 /* A node that cannot be reached from here may still follow the log. */
 static bool has_applied(struct delivery *d, uint64_t node)
 {
-	uint64_t until_ms = clock_mono_ms() + SETTLE_MS;
-	bool applied, heard;
-
-	do {
+	WAIT_LOOP(w, .limit_ms = SETTLE_MS, .brief = true) {
+		json_auto_t *status = NULL;
 		const json_t *member;
-		json_t *status;
 
 		if (client_get_json(
 			d->s->client, "/v1/status", &status, NULL) != E_OK)
-			return false;
+			break;
 		member = member_in(status, node);
-		applied = output_number(member, "applied") >= d->index;
-		heard = json_is_true(json_object_get(member, "reachable"));
-		json_decref(status);
-		if (!applied && heard)
-			pause_briefly();
-	} while (!applied && heard && clock_mono_ms() < until_ms);
-	return applied;
+		if (output_number(member, "applied") >= d->index)
+			return true;
+		if (!json_is_true(json_object_get(member, "reachable")))
+			break;
+	}
+	return false;
 }
 
 /* The latest end of its window that any node knows of; NULL: it has none. */

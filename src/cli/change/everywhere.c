@@ -2,11 +2,10 @@
 
 #include <string.h>
 
-#include "base/clock.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
 #include "cli/change/unlisted.h"
 #include "cli/session/view.h"
+#include "cli/term/wait.h"
 
 #define NAMED_MAX 20
 
@@ -247,13 +246,13 @@ static enum code name_missing(struct client *c, const bool *published,
 }
 
 enum code everywhere_wait_lacking(struct session *s, uint64_t index,
-    enum everywhere_what what, struct patience *p, const char *done,
+    enum everywhere_what what, unsigned patience_s, const char *done,
     json_t *lacking, struct err *e)
 {
-	struct backlog left;
+	unsigned spent_s = 0;
 	bool published[SESSION_SERVERS_MAX] = {false};
 	struct client *c = NULL;
-	size_t missing;
+	size_t missing = 0;
 	json_t *view, *found;
 	enum code rc = session_view(s, &view, e);
 
@@ -264,20 +263,22 @@ enum code everywhere_wait_lacking(struct session *s, uint64_t index,
 		client_close(c);
 		return err_nomem(e);
 	}
-	do {
+	WAIT_LOOP(w, .what = "every node to publish the change", .limit_ms = patience_s * 1000ULL, .log = s->err) {
 		missing = 0;
-		left = (struct backlog){0};
+		w.left = (struct backlog){0};
 		for (size_t i = 0; i < client_servers(c); i++) {
 			published[i] = published[i] || node_is_out(c, i, index,
-							   what, found, &left);
+							   what, found, &w.left);
 			missing += !published[i];
 		}
-	} while (missing > 0 && patience_wait(p, left, s->err));
-	terminal_waited();
+		spent_s = wait_spent_s(&w);
+		if (missing == 0)
+			break;
+	}
 	rc = report_lacking(s->err, found, what, done, lacking, e);
 	json_decref(found);
 	if (missing > 0)
-		rc = name_missing(c, published, patience_spent_s(p), done, e);
+		rc = name_missing(c, published, spent_s, done, e);
 	client_close(c);
 	return rc;
 }
@@ -286,14 +287,9 @@ enum code everywhere_wait(struct session *s, uint64_t index,
     enum everywhere_what what, unsigned patience_s, const char *done,
     struct err *e)
 {
-	json_t *lacking = json_array();
-	struct patience p;
-	enum code rc;
+	json_auto_t *lacking = json_array();
 
 	if (lacking == NULL)
 		return err_nomem(e);
-	patience_begin(&p, s->args, patience_s, clock_mono_ms());
-	rc = everywhere_wait_lacking(s, index, what, &p, done, lacking, e);
-	json_decref(lacking);
-	return rc;
+	return everywhere_wait_lacking(s, index, what, patience_s, done, lacking, e);
 }

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "cli/change/patience.h"
+#include "cli/session/session.h"
 
 /* A client of every node that is not removed; the caller closes it. */
 enum code everywhere_client(const struct session *s, json_t *view,
@@ -34,7 +34,7 @@ enum code everywhere_wait(struct session *s, uint64_t index,
 /* The same, and appends those to the array `lacking`, as CLUSTER/NAMESPACE; a
  * star as NAMESPACE is the whole cluster. */
 enum code everywhere_wait_lacking(struct session *s, uint64_t index,
-    enum everywhere_what what, struct patience *p, const char *done,
+    enum everywhere_what what, unsigned patience_s, const char *done,
     json_t *lacking, struct err *e) MUST_CHECK;
 
 #endif

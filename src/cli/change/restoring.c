@@ -1,7 +1,6 @@
 #include "cli/change/restoring.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "ca/apply/restore.h"
@@ -15,7 +14,7 @@
 #include "cli/session/others.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define LOOK "quorate member list"
@@ -261,36 +260,29 @@ static enum code post(struct session *s, struct span signed_msg, struct err *e)
 static enum code wait_logged(struct session *s, const struct ca_envelope *env,
     struct span signed_msg, uint64_t *index, struct err *e)
 {
-	const struct timespec pause = {0, 50000000};
-	uint64_t posted_ms = clock_mono_ms(), until_ms = posted_ms + COMMIT_MS;
+	uint64_t posted_ms = clock_mono_ms();
 	struct err why = {0};
-	bool refused = false;
-	enum code rc;
 
 	s->local = NULL;
 	s->unkept = false;
-	do {
-		terminal_waits("Waiting for the other voter to go on alone");
-		(void)nanosleep(&pause, NULL);
-		rc = look(s, env, signed_msg, index, e);
-		if (rc != E_OK && clock_mono_ms() > posted_ms + ASK_AGAIN_MS) {
-			refused = post(s, signed_msg, &why) == E_DENIED;
-			posted_ms = clock_mono_ms();
-		}
-	} while (rc != E_OK && !refused && clock_mono_ms() < until_ms);
-	terminal_waited();
-	if (refused)
-		return err_set(
-		    e, E_DENIED, "nothing is restored: %s", why.text);
-	return rc == E_OK
-		   ? E_OK
-		   : err_wrap(e, E_TIMEOUT,
-			 "outcome unknown: if `" LOOK
-			 "` does not show node %llu as removed, run "
-			 "quorate member restore again. Node %llu has not "
-			 "confirmed the restore",
-			 (unsigned long long)ca_restore_in(env)->lost,
-			 (unsigned long long)ca_restore_in(env)->survivor);
+	WAIT_LOOP(w, .what = "the other voter to go on alone",
+	    .limit_ms = COMMIT_MS) {
+		if (look(s, env, signed_msg, index, e) == E_OK)
+			return E_OK;
+		if (clock_mono_ms() <= posted_ms + ASK_AGAIN_MS)
+			continue;
+		if (post(s, signed_msg, &why) == E_DENIED)
+			return err_set(
+			    e, E_DENIED, "nothing is restored: %s", why.text);
+		posted_ms = clock_mono_ms();
+	}
+	return err_wrap(e, E_TIMEOUT,
+	    "outcome unknown: if `" LOOK
+	    "` does not show node %llu as removed, run "
+	    "quorate member restore again. Node %llu has not confirmed the "
+	    "restore",
+	    (unsigned long long)ca_restore_in(env)->lost,
+	    (unsigned long long)ca_restore_in(env)->survivor);
 }
 
 enum code restoring_send(struct session *s, const struct ca_envelope *env,

@@ -11,7 +11,7 @@
 #include "cli/install/objects.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define SEAL_KEY_LEN 32
@@ -327,16 +327,14 @@ static bool is_admitted(struct install *in, const struct site *s)
 /* The address enters the log, so a node needs one before it is admitted. */
 static void await_address(struct install *in, struct site *s)
 {
-	uint64_t until = clock_mono_ms() + INSTALL_PATIENCE_S * 1000ULL;
 	struct err why = {0};
 	char host[256];
-	enum code rc;
+	enum code rc = E_OK;
 
-	while ((rc = kube_node_host(&s->node, host, &why)) != E_OK &&
-	       !in->dry && clock_mono_ms() < until) {
-		terminal_waits("a load balancer");
-		(void)sleep(1);
-	}
+	WAIT_LOOP(w, .what = "a load balancer", .limit_ms = INSTALL_PATIENCE_MS)
+		if ((rc = kube_node_host(&s->node, host, &why)) == E_OK ||
+		    in->dry)
+			break;
 	if (rc != E_OK || kube_node_check_host(&s->node, &why) != E_OK) {
 		install_say(in, STEP_ASK, "%s (nodes.%s.values.address)",
 		    why.text, s->n->name);

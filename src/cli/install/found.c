@@ -15,7 +15,7 @@
 #include "cli/roots/new_root.h"
 #include "cli/session/root_key.h"
 #include "cli/term/shell_word.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "datadir/pending.h"
 #include "json/json.h"
 
@@ -428,18 +428,18 @@ static enum code found(struct install *in, struct err *e)
 
 static enum code wait_for_answer(struct install *in, struct err *e)
 {
-	enum code rc = install_connect(in, e);
+	WAIT_LOOP(
+	    w, .what = "the first node", .limit_ms = INSTALL_PATIENCE_MS) {
+		enum code rc = install_connect(in, e);
 
-	for (uint64_t until = clock_mono_ms() + INSTALL_PATIENCE_S * 1000ULL;
-	     rc == E_OK && in->s == NULL && clock_mono_ms() < until;) {
-		terminal_waits("the first node");
-		(void)sleep(1);
-		rc = install_connect(in, e);
+		if (rc != E_OK)
+			return rc;
+		/* Only its answer shows that the node runs with this founding
+		 * entry. */
+		if (in->s != NULL)
+			return datadir_drop(in->dir, DATADIR_FOUNDING, e);
 	}
-	/* Only its answer shows that the node runs with this founding entry. */
-	return rc == E_OK && in->s != NULL
-		   ? datadir_drop(in->dir, DATADIR_FOUNDING, e)
-		   : rc;
+	return E_OK;
 }
 
 static void tell_unreached(struct install *in)

@@ -3,7 +3,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/fs.h"
 #include "cli/install/install.h"
 #include "cli/install/objects.h"
@@ -12,9 +11,9 @@
 #include "cli/kube/yaml_json.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 
-#define HELM_PATIENCE_S 15
+#define HELM_PATIENCE_MS 15000
 
 #define HELM(s, verb, ...)                                                     \
 	((const char *const[]){"helm", verb, DOMAIN_RELEASE, "--kube-context", \
@@ -56,15 +55,16 @@ static enum code await_release(
 {
 	enum code rc = read_release(s, release, e);
 
-	for (int i = 0; rc == E_OK && !in->dry && is_pending(*release) &&
-			i < HELM_PATIENCE_S;
-	     i++) {
-		terminal_waits("another run of Helm");
-		(void)sleep(1);
+	if (rc != E_OK || in->dry || !is_pending(*release))
+		return rc;
+	WAIT_LOOP(w, .what = "another run of Helm",
+	    .limit_ms = HELM_PATIENCE_MS, .pause_ms = 1000) {
 		json_decref(*release);
 		*release = NULL;
 		if ((rc = read_release(s, release, e)) == E_OK)
 			rc = site_open(in, s, e);
+		if (rc != E_OK || !is_pending(*release))
+			break;
 	}
 	return rc;
 }
@@ -175,20 +175,19 @@ static enum code find_restarting(struct install *in, const struct site *but,
 static enum code wait_for_turn(
     struct install *in, struct site *s, bool *may, struct err *e)
 {
-	uint64_t until = clock_mono_ms() + 2ULL * INSTALL_PATIENCE_S * 1000;
 	const char *other = NULL;
 	enum code rc = kube_node_ready(&s->node, may, e);
 
 	*may = !*may || !in->founded || (in->dry && in->s != NULL);
-	while (rc == E_OK && !*may && in->s != NULL) {
-		other = NULL;
-		rc = find_restarting(in, s, &other, e);
-		*may = other == NULL;
-		if (*may || clock_mono_ms() > until)
-			break;
-		terminal_waits("a node that restarts");
-		(void)sleep(1);
-	}
+	if (rc == E_OK && !*may && in->s != NULL)
+		WAIT_LOOP(w, .what = "a node that restarts",
+		    .limit_ms = 2 * INSTALL_PATIENCE_MS) {
+			other = NULL;
+			rc = find_restarting(in, s, &other, e);
+			*may = other == NULL;
+			if (rc != E_OK || *may)
+				break;
+		}
 	in->halted |= rc == E_OK && !*may && in->s != NULL;
 	if (rc == E_OK && !*may)
 		install_say(in, STEP_ASK,

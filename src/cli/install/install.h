@@ -103,7 +103,7 @@ install_step step_standby; /* standby.c */
 
 /* ---- Between the steps ---- */
 
-#define INSTALL_PATIENCE_S 60
+#define INSTALL_PATIENCE_MS 60000ULL
 
 /* connect.c: sets in->s, or in->unreached. */
 enum code install_connect(struct install *in, struct err *e) MUST_CHECK;

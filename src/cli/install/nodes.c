@@ -1,12 +1,10 @@
 /* nodes.c -- Waits until every node of the file votes and is ready. */
 #include <string.h>
-#include <unistd.h>
 
-#include "base/clock.h"
 #include "cli/install/install.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 
 enum progress { REMOVED, SERVING, STARTING, JOINING, SILENT };
 
@@ -92,7 +90,7 @@ static uint64_t patience_ms(struct install *in, enum progress worst)
 
 	if (in->dry || worst == SERVING || (worst == SILENT && !in->restarted))
 		return 0;
-	return INSTALL_PATIENCE_S * 1000ULL +
+	return INSTALL_PATIENCE_MS +
 	       (worst == STARTING && session_seen(in->s, &v, NULL) == E_OK
 		       ? v->policy.issuer_settle_ms
 		       : 0);
@@ -101,14 +99,14 @@ static uint64_t patience_ms(struct install *in, enum progress worst)
 enum code step_votes(struct install *in, struct err *e)
 {
 	enum progress each[DOMAIN_NODES_MAX] = {SERVING}, worst;
-	uint64_t began_ms = clock_mono_ms();
-	enum code rc;
+	enum code rc = E_OK;
 
-	while ((rc = look(in, each, &worst, e)) == E_OK &&
-	       clock_mono_ms() - began_ms < patience_ms(in, worst)) {
-		terminal_waits(worst == STARTING ? "a node's issuer to settle"
-						 : "the nodes to vote");
-		(void)sleep(1);
+	WAIT_LOOP(w, .pause_ms = 1000) {
+		if ((rc = look(in, each, &worst, e)) != E_OK)
+			break;
+		w.what = worst == STARTING ? "a node's issuer to settle"
+					   : "the nodes to vote";
+		w.limit_ms = patience_ms(in, worst);
 	}
 	for (size_t i = 0; rc == E_OK && i < in->sites_n; i++)
 		tell(in, &in->sites[i], each[i]);

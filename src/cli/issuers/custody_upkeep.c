@@ -4,7 +4,6 @@
 #include "cli/issuers/custody.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -13,9 +12,9 @@
 #include "cli/change/recovery.h"
 #include "cli/change/revoked_file.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 
 #define WAIT_MS 10000
-#define PAUSE_MS 50
 
 json_t *custody_row(const json_t *view, const struct ca_issuer *is)
 {
@@ -104,19 +103,17 @@ enum code custody_is_due(struct session *s, bool *due, struct err *e)
 
 enum code custody_wait(struct session *s, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
-	bool waits;
-	enum code rc;
+	WAIT_LOOP(
+	    w, .what = "the holders of a shared issuer", .limit_ms = WAIT_MS) {
+		bool waits;
+		enum code rc = any(s, is_awaited, &waits, e);
 
-	while ((rc = any(s, is_awaited, &waits, e)) == E_OK && waits) {
-		if (clock_mono_ms() > until_ms)
-			return err_set(e, E_UNAVAILABLE,
-			    "the change is logged, but a shared issuer has no "
-			    "holder or no recovery copy yet: start its "
-			    "holders, and see quorate status");
-		usleep(PAUSE_MS * 1000);
+		if (rc != E_OK || !waits)
+			return rc;
 	}
-	return rc;
+	return err_set(e, E_UNAVAILABLE,
+	    "the change is logged, but a shared issuer has no holder or no "
+	    "recovery copy yet: start its holders, and see quorate status");
 }
 
 enum code custody_check_last_root(struct session *s, struct err *e)

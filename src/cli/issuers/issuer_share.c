@@ -15,10 +15,10 @@
 #include "cli/issuers/shared_cert.h"
 #include "cli/issuers/shared_issuer.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define WAIT_MS 10000 /* for the key to reach the nodes */
-#define PAUSE_MS 50
 
 static bool is_ready(const json_t *row)
 {
@@ -98,7 +98,6 @@ static enum code report(struct cli_args *a, const json_t *row, bool made,
 
 enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
 	const struct ca_issuer *is;
 	const struct ca_view *v;
 	enum code rc = session_trust(s, &v, e);
@@ -109,11 +108,10 @@ enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 		return err_set(e, E_CONFLICT,
 		    "the shared issuer is not active; see quorate issuer list");
 	shared_cert_warn(s->err, v, NULL);
-	while ((rc = read_row(s, is, row, e)) == E_OK && !is_ready(*row) &&
-	       clock_mono_ms() < until_ms)
-		usleep(PAUSE_MS * 1000);
-	if (rc != E_OK || is_ready(*row))
-		return rc;
+	WAIT_LOOP(
+	    w, .what = "the key to reach its holders", .limit_ms = WAIT_MS)
+		if ((rc = read_row(s, is, row, e)) != E_OK || is_ready(*row))
+			return rc;
 	if (ca_custody_of(v, is)->hsm)
 		return err_set(e, E_UNAVAILABLE,
 		    "the shared issuer does not issue, because too few holders "

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -17,13 +16,13 @@
 #include "cli/session/root_key.h"
 #include "cli/issuers/shared_issuer.h"
 #include "cli/session/view.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
 
 #define LOOK "quorate issuer list"
 #define ANSWER_MS 5000
 #define MAKING_MS 120000 /* of six RSA keys; some ten seconds as a rule */
-#define MAKING_PAUSE_MS 50
 #define GAIN_MIN_S                                                             \
 	(3 * 86400ULL) /* under a chain that lasts a little longer             \
 			*/
@@ -46,11 +45,24 @@ static enum code read_keys(const struct ca_node *n, const json_t *o,
 	return rc;
 }
 
+static enum code ask_until_made(struct client *c, const char *path, json_t **out, struct err *e)
+{
+	WAIT_LOOP(w, .what = "a node to generate keys", .limit_ms = MAKING_MS) {
+		enum code rc = client_get_json(c, path, out, e);
+
+		if (rc != E_OK || !json_is_true(json_object_get(*out, "making")))
+			return rc;
+		json_decref(*out);
+		*out = NULL;
+	}
+	return err_set(e, E_UNAVAILABLE,
+	    "it is still generating keys: run the command again to continue");
+}
+
 /* That node and no other, until it is making nothing any more. */
 static enum code ask_node(struct session *s, const struct ca_view *v,
     const struct ca_node *n, const char *path, json_t **out, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + MAKING_MS;
 	json_t *view = json_view(v);
 	char name[300] = "";
 	const char *server = name;
@@ -60,16 +72,8 @@ static enum code ask_node(struct session *s, const struct ca_view *v,
 	(void)view_node_server(view_node(view, n->id), name, sizeof(name));
 	json_decref(view);
 	rc = session_client(s, &server, 1, ANSWER_MS, &c, e);
-	while (rc == E_OK && (rc = client_get_json(c, path, out, e)) == E_OK &&
-	       json_is_true(json_object_get(*out, "making"))) {
-		json_decref(*out);
-		*out = NULL;
-		usleep(MAKING_PAUSE_MS * 1000);
-		if (clock_mono_ms() > until_ms)
-			rc = err_set(e, E_UNAVAILABLE,
-			    "it is still generating keys: run the command "
-			    "again to continue");
-	}
+	if (rc == E_OK)
+		rc = ask_until_made(c, path, out, e);
 	client_close(c);
 	return rc;
 }

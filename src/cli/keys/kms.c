@@ -13,6 +13,7 @@
 #include "cli/keys/pin_guard.h"
 #include "cli/keys/yubikey.h"
 #include "cli/term/output.h"
+#include "cli/term/wait.h"
 #include "pki/far_key.h"
 
 #define P384_DIGEST_LEN 48
@@ -117,7 +118,7 @@ static enum code run_sign(
 	if (rc != E_UNAVAILABLE || k->signatures == 0)
 		return rc;
 	(void)fputs("The KMS did not sign; trying once more.\n", stderr);
-	(void)sleep(1);
+	wait_pause(1000);
 	buf_clear(out);
 	return sign_once(k, &c, out, e);
 }

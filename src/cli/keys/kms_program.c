@@ -16,6 +16,7 @@
 #include "base/platform.h"
 #include "base/values.h"
 #include "cli/keys/kms_file.h"
+#include "cli/term/wait.h"
 
 #define TIMEOUT "2m" /* enough for a login in a browser */
 #define POLL_MS 2
@@ -161,7 +162,7 @@ static void stop(const struct child *c)
 	pid_t all = c->leads_group ? -c->pid : c->pid;
 
 	(void)kill(all, SIGTERM);
-	(void)poll(NULL, 0, GRACE_MS);
+	wait_pause(GRACE_MS);
 	(void)kill(all, SIGKILL);
 	(void)waitpid(c->pid, NULL, 0);
 }

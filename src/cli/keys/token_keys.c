@@ -18,6 +18,7 @@
 #include "base/platform.h"
 #include "cli/cli.h"
 #include "cli/keys/token_worker.h"
+#include "cli/term/wait.h"
 
 #define TICK_MS 50
 #define IDLE_MS 5000      /* between tests; some HSMs log or bill each */
@@ -279,7 +280,7 @@ static void supervise(struct token_memory *m)
 	}
 	end_worker(&s);
 	while (!worker_is_gone(&s))
-		(void)poll(NULL, 0, TICK_MS);
+		wait_pause(TICK_MS);
 }
 
 int token_keys_serve(void)

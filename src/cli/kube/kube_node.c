@@ -1,12 +1,12 @@
 #include "cli/kube/kube_node.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "base/text.h"
 #include "cli/kube/join_request.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
+#include "cli/term/wait.h"
 #include "json/balancer.h"
 #include "json/json.h"
 #include "pki/pki.h"
@@ -253,7 +253,7 @@ enum code kube_node_asked(
 enum code kube_node_request(struct kube_node *k, const struct join_token *t,
     struct join_request *r, struct err *e)
 {
-	for (int i = 0; i < KUBE_NODE_PATIENCE_S; i++) {
+	WAIT_LOOP(w, .what = "the node's join request", .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
 		json_t *secret, *data;
 		enum code rc = kubectl_get(&k->kubectl, "secret",
 		    k->config.kubernetes_identity, &secret, e);
@@ -267,7 +267,6 @@ enum code kube_node_request(struct kube_node *k, const struct join_token *t,
 		json_decref(secret);
 		if (rc != E_DENIED)
 			return rc;
-		sleep(1);
 	}
 	err_set(e, E_UNAVAILABLE,
 	    "the node made no join request within %d s: it is not running, "
@@ -305,7 +304,7 @@ static enum code check_keys(struct kube_node *k, const json_t *secret,
 static enum code wait_taken(struct kube_node *k, const struct join_token *t,
     const json_t *founding, struct err *e)
 {
-	for (int i = 0; i < KUBE_NODE_PATIENCE_S; i++) {
+	WAIT_LOOP(w, .what = "the node to start with its identity", .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
 		json_t *secret;
 		enum code rc = kubectl_get(&k->kubectl, "secret",
 		    k->config.kubernetes_identity, &secret, e);
@@ -317,7 +316,6 @@ static enum code wait_taken(struct kube_node *k, const struct join_token *t,
 			return E_OK; /* the node takes it away once it runs */
 		if (rc != E_OK)
 			return rc;
-		sleep(1);
 	}
 	err_set(e, E_TIMEOUT,
 	    "the node was given its identity but has not started with it "

@@ -16,6 +16,7 @@
 #include "base/platform.h"
 #include "base/values.h"
 #include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 
 #define OUTPUT_MAX (4U << 20)
 #define SAID_MAX (64U << 10) /* kept of standard error, once it is shown */
@@ -124,7 +125,7 @@ static enum code stop(const struct kubectl_process *p, pid_t pid,
     uint64_t after_ms, struct err *e)
 {
 	(void)kill(pid, SIGTERM);
-	(void)poll(NULL, 0, GRACE_MS);
+	wait_pause(GRACE_MS);
 	if (kill(pid, SIGKILL) == 0)
 		(void)waitpid(pid, NULL, 0);
 	return err_set(e, E_UNAVAILABLE,
@@ -148,7 +149,7 @@ static enum code attend(struct kubectl_process *p, pid_t pid, int fd,
 		uint64_t most_ms = limit_ms ? limit_ms : default_limit_ms(p);
 
 		if (hear(p, fd, POLL_MS) == HEARD_END)
-			(void)poll(NULL, 0, 1);
+			wait_pause(1);
 		if (!held)
 			quiet_ms = clock_mono_ms();
 		ended = waitpid(pid, status, WNOHANG);

@@ -1,8 +1,6 @@
 /* quorate member: the nodes of the trust domain. */
 #include <string.h>
-#include <time.h>
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "cli/change/change.h"
 #include "cli/members/member_address.h"
@@ -13,8 +11,8 @@
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/change/shun.h"
-#include "cli/term/terminal.h"
 #include "cli/session/view.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define LOOK "quorate member list"
@@ -149,29 +147,23 @@ static enum code post_transfer(struct session *s, uint64_t to, struct err *e)
 static enum code transfer(
     struct session *s, uint64_t to, uint64_t *now, struct err *e)
 {
-	const struct timespec pause = {0, 100000000};
 	uint64_t was = leader_now(s);
-	uint64_t until = clock_mono_ms() + TRANSFER_MS;
 	enum code rc = session_why(s, post_transfer(s, to, e), e);
 
-	for (int looks = 1; rc == E_OK; looks++) {
+	if (rc != E_OK)
+		return rc;
+	WAIT_LOOP(w, .what = "the leadership transfer", .limit_ms = TRANSFER_MS, .pause_ms = 100) {
 		*now = leader_now(s);
-		terminal_waits("Waiting for the leadership transfer");
 		if (*now != 0 && (to != 0 ? *now == to : *now != was))
-			break;
-		if (clock_mono_ms() > until)
-			rc = err_set(e, E_TIMEOUT,
-			    "the leadership transfer did not finish within %d "
-			    "s (the leader is node %llu; 0 means none): check "
-			    "`quorate status`",
-			    TRANSFER_MS / 1000, (unsigned long long)*now);
-		nanosleep(&pause, NULL);
+			return E_OK;
 		/* A leader may not hear it, or not from one node so soon. */
-		if (rc == E_OK && looks % ASK_AGAIN == 0)
+		if (w.rounds % ASK_AGAIN == 0)
 			(void)post_transfer(s, to, NULL);
 	}
-	terminal_waited();
-	return rc;
+	return err_set(e, E_TIMEOUT,
+	    "the leadership transfer did not finish within %d s (the leader is "
+	    "node %llu; 0 means none): check `quorate status`",
+	    TRANSFER_MS / 1000, (unsigned long long)*now);
 }
 
 static enum code run_transfer(struct cli_args *a, struct err *e)

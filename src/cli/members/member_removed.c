@@ -8,7 +8,7 @@
 #include "cli/issuers/issuer_share.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define LOOK "quorate member list"
@@ -55,14 +55,9 @@ static bool has_left(struct session *s, struct member_removed *m)
  * vote may be needed for that. */
 static void wait_left(struct session *s, struct member_removed *m)
 {
-	const struct timespec pause = {0, 100000000};
-	uint64_t until = clock_mono_ms() + LEAVE_MS;
-
-	while (!has_left(s, m) && clock_mono_ms() <= until) {
-		terminal_waits("Waiting for the node to stop voting");
-		nanosleep(&pause, NULL);
-	}
-	terminal_waited();
+	WAIT_LOOP(w, .what = "the node to stop voting", .limit_ms = LEAVE_MS)
+		if (has_left(s, m))
+			break;
 }
 
 /* Until when an offline window lets that node sign once it is removed; empty:

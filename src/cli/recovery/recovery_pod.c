@@ -2,14 +2,12 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/clock.h"
 #include "cli/kube/mesh_commands.h"
 #include "cli/recovery/disk.h"
 #include "cli/recovery/quota.h"
 #include "cli/term/output.h"
-#include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 
 #define STOPPED "quorate.io/stopped-for-recovery"
 #define CONTAINER "quorated"
@@ -17,7 +15,6 @@
 /* A node may take 90 s to stop, and a volume as long to move to a machine. */
 #define PATIENCE_MS 300000
 #define QUOTA_PATIENCE_MS 60000
-#define PAUSE_MS 200
 
 static json_t *member(const json_t *o, const char *a, const char *b)
 {
@@ -126,19 +123,14 @@ static enum code too_long(
 static enum code wait_gone(
     const struct kube_node *k, const char *name, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
-	json_t *pod;
-	enum code rc;
+	WAIT_LOOP(w, .what = "a pod to stop", .limit_ms = PATIENCE_MS) {
+		json_auto_t *pod = NULL;
+		enum code rc = kubectl_get(&k->kubectl, "pod", name, &pod, e);
 
-	while ((rc = kubectl_get(&k->kubectl, "pod", name, &pod, e)) == E_OK) {
-		json_decref(pod);
-		if (clock_mono_ms() > until_ms)
-			return too_long(k, name, "stopped", e);
-		terminal_waits("Waiting for a pod to stop");
-		(void)usleep(PAUSE_MS * 1000);
+		if (rc != E_OK)
+			return rc == E_NOTFOUND ? E_OK : rc;
 	}
-	terminal_waited();
-	return rc == E_NOTFOUND ? E_OK : rc;
+	return too_long(k, name, "stopped", e);
 }
 
 /* E_STALE: it is pending. */
@@ -161,36 +153,30 @@ static enum code check_running(const json_t *pod, struct err *e)
 static enum code wait_running(
     const struct kube_node *k, const char *name, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
-	enum code rc = E_STALE;
+	WAIT_LOOP(w, .what = "the recovery pod", .limit_ms = PATIENCE_MS) {
+		json_auto_t *pod = NULL;
+		enum code rc = kubectl_get(&k->kubectl, "pod", name, &pod, e);
 
-	while (rc == E_STALE && clock_mono_ms() < until_ms) {
-		json_t *pod;
-
-		terminal_waits("Waiting for the recovery pod");
-		(void)usleep(PAUSE_MS * 1000);
-		if ((rc = kubectl_get(&k->kubectl, "pod", name, &pod, e)) ==
-		    E_OK)
+		if (rc == E_OK)
 			rc = check_running(pod, e);
-		json_decref(pod);
+		if (rc != E_STALE)
+			return rc;
 	}
-	terminal_waited();
-	return rc == E_STALE ? too_long(k, name, "started", e) : rc;
+	return too_long(k, name, "started", e);
 }
 
 /* Kubernetes frees a pod's share some time after the pod is gone. */
 static enum code create_pod(
     const struct kube_node *k, const json_t *pod, struct err *e)
 {
-	uint64_t until_ms = clock_mono_ms() + QUOTA_PATIENCE_MS;
-	enum code rc;
+	enum code rc = E_OK;
 
-	while ((rc = kubectl_create(&k->kubectl, pod, false, e)) != E_OK &&
-	       quota_needs_nodes_share(e) && clock_mono_ms() < until_ms) {
-		terminal_waits("Waiting for room in the ResourceQuota");
-		(void)usleep(PAUSE_MS * 1000);
+	WAIT_LOOP(w, .what = "room in the ResourceQuota",
+	    .limit_ms = QUOTA_PATIENCE_MS) {
+		rc = kubectl_create(&k->kubectl, pod, false, e);
+		if (rc == E_OK || !quota_needs_nodes_share(e))
+			break;
 	}
-	terminal_waited();
 	return rc;
 }
 

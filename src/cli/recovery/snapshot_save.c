@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -12,10 +11,11 @@
 #include "ca/tlog/tlog.h"
 #include "cli/recovery/snapshot_file.h"
 #include "cli/term/progress.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 
 #define PAGE_FULL (1U << 20) /* bytes: there is more */
-#define WAITS 50 /* of 100 ms, for a server that lacks the end yet */
+#define BEHIND_MS 5000       /* for a server that lacks the end yet */
 
 struct saving {
 	struct session *s;
@@ -146,26 +146,30 @@ static enum code fetch_state(struct saving *w, struct err *e)
 	return rc;
 }
 
+/* Another server than the one that gave the head may be behind. */
+static enum code fetch_more(struct saving *w, struct err *e)
+{
+	uint64_t had = w->log.index;
+	char server[300];
+	size_t bytes;
+
+	WAIT_LOOP(behind, .what = "a node to catch up", .limit_ms = BEHIND_MS) {
+		enum code rc = fetch_page(w, &bytes, server, e);
+
+		if (rc != E_OK || w->log.index != had)
+			return rc;
+	}
+	return err_set(e, E_UNAVAILABLE,
+	    "%s has the log only up to entry %llu: try another node (--server)",
+	    server, (unsigned long long)had);
+}
+
 static enum code fetch_rest(struct saving *w, struct err *e)
 {
-	const struct timespec pause = {0, 100000000};
-	char server[300];
-	int waits = 0;
-	size_t bytes;
 	enum code rc = E_OK;
 
-	while (rc == E_OK && w->log.index < w->head.head.index) {
-		uint64_t had = w->log.index;
-
-		rc = fetch_page(w, &bytes, server, e);
-		if (rc == E_OK && w->log.index == had && waits++ < WAITS)
-			nanosleep(&pause, NULL); /* another one is behind */
-		else if (rc == E_OK && w->log.index == had)
-			rc = err_set(e, E_UNAVAILABLE,
-			    "%s has the log only up to entry %llu: try another "
-			    "node (--server)",
-			    server, (unsigned long long)had);
-	}
+	while (rc == E_OK && w->log.index < w->head.head.index)
+		rc = fetch_more(w, e);
 	return rc;
 }
 

@@ -1,17 +1,15 @@
 /* proof.c -- was a command applied?  The node that was asked may say so and
  * have kept it to itself: what counts is a head that a majority signed. */
-#include <time.h>
 
 #include "ca/tlog/tlog.h"
 #include "cli/session/newest_head.h"
 #include "cli/session/session.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 #include "wire/wire.h"
 
-/* The voters sign it within milliseconds; in all, two seconds are waited. */
-#define FIRST_PAUSE_MS 4
-#define LAST_PAUSE_MS 1024
-#define LAST_WITNESS_PAUSE_MS 8192 /* one that is away is waited for first */
+#define SIGNED_MS 2000 /* the voters sign it within milliseconds */
+#define WITNESSED_MS 16000 /* a witness that is away is waited for first */
 
 /* By those who vote as this session saw it last, or as it is now. */
 static enum code check_head(
@@ -79,16 +77,13 @@ static enum code get(struct session *s, uint64_t index, bool witnessed,
 enum code session_proof(struct session *s, uint64_t index, bool witnessed,
     struct ca_proof *p, struct buf *row, struct ca_record *out, struct err *e)
 {
-	enum code rc = get(s, index, witnessed, p, row, out, e);
+	enum code rc = E_OK;
 
 	/* Not signed yet, or whom we trust changes again this very moment. */
-	for (long ms = FIRST_PAUSE_MS;
-	     (rc == E_NOTFOUND || rc == E_STALE) &&
-	     ms <= (witnessed ? LAST_WITNESS_PAUSE_MS : LAST_PAUSE_MS);
-	     ms *= 2) {
-		nanosleep(
-		    &(struct timespec){ms / 1000, ms % 1000 * 1000000}, NULL);
+	WAIT_LOOP(w, .what = "a signed tree head", .brief = true, .limit_ms = witnessed ? WITNESSED_MS : SIGNED_MS) {
 		rc = get(s, index, witnessed, p, row, out, e);
+		if (rc != E_NOTFOUND && rc != E_STALE)
+			break;
 	}
 	return rc;
 }

@@ -22,6 +22,8 @@
 #include "datadir/pending.h"
 #include "datadir/stage.h"
 
+#define ONLY_SERVER_MS 5000
+
 /* ---- Where the operator's folder is ---- */
 
 static enum code config_home(char out[PATH_MAX], struct err *e)
@@ -234,11 +236,22 @@ static enum code load_root(
 	    "--identity DIR");
 }
 
+/* Failover gives a server a second for the handshake.  The only one gets as
+ * long as a node waits for it. */
+static unsigned connect_ms_of(
+    const struct session *s, const char *const *servers, size_t n)
+{
+	bool only = n == 1 && s->servers_n == 1 && strcmp(servers[0], s->servers[0]) == 0;
+
+	return only ? ONLY_SERVER_MS : CLIENT_CONNECT_MS;
+}
+
 static struct client_options options_of(
     const struct session *s, const char *const *servers, size_t n)
 {
 	return (struct client_options){.servers = servers,
 	    .servers_n = n,
+	    .connect_ms = connect_ms_of(s, servers, n),
 	    .root_pem = buf_span(&s->root_pem),
 	    .root_sha256 = s->pinned ? s->pin : NULL,
 	    .known_keys = buf_span(&s->known_keys),

@@ -1,6 +1,5 @@
 /* quorate status: the verdict on the trust domain, from all nodes that answer. */
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -12,6 +11,7 @@
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "verdict/health.h"
 #include "json/json.h"
 
@@ -166,22 +166,21 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 
 static enum code watch(struct cli_args *a, struct session *s, struct err *e)
 {
-	const struct timespec second = {1, 0};
 	bool clear = a->form == FORM_TABLE && isatty(fileno(a->out));
 	struct seen last = {0};
-	enum code rc;
+	enum code rc = E_OK;
 
-	for (;;) {
+	WAIT_LOOP(w, .limit_ms = WAIT_FOREVER, .pause_ms = 1000) {
 		rc = once(a, s, clear, &last, e);
 		json_array_clear(s->answers);
 		if (rc == E_UNAVAILABLE || rc == E_TIMEOUT)
 			output_error(a->err, e->text);
 		else if (rc != E_OK)
-			return rc;
+			break;
 		if (fflush(a->out) != 0)
 			return err_set(e, E_IO, "cannot write the output");
-		nanosleep(&second, NULL);
 	}
+	return rc;
 }
 
 static enum code run(struct cli_args *a, struct err *e)

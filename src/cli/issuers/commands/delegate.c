@@ -16,6 +16,7 @@
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
+#include "cli/term/wait.h"
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/issuer_keys.h"
@@ -221,8 +222,7 @@ static void settle(
 	    "Every node publishes the new CA's CRL. Waiting %u s for it to "
 	    "reach running pods (quorate policy get: issuer settle).\n",
 	    left_s);
-	while (left_s > 0)
-		left_s = sleep(left_s);
+	wait_pause(left_s * 1000ULL);
 }
 
 /* Envoy refuses every chain with a CA whose CRL it lacks. */
