@@ -3,10 +3,7 @@
  * or clusters run when that command is repeated. */
 #include "cli/approval/afterwards.h"
 
-#include "ca/model/scopes.h"
 #include "cli/change/change.h"
-#include "cli/certs/imported.h"
-#include "cli/certs/revoke_wait.h"
 #include "cli/change/restoring.h"
 #include "cli/issuers/commands/issuer_end.h"
 #include "cli/issuers/issuer_share.h"
@@ -20,83 +17,14 @@
 #define WAIT_S 10
 #define APPLIED "the approval request was applied"
 
-enum code afterwards_excuse(
-    const struct afterwards *w, enum code rc, struct err *e)
+/* Scripts for 1.1.0 expect status 0 once the request is applied. */
+static enum code excuse(const struct afterwards *w, enum code rc, struct err *e)
 {
 	if (rc == E_OK || w->strict)
 		return rc;
 	(void)err_wrap(e, rc, "warning");
 	output_error(w->s->err, e->text);
 	return E_OK;
-}
-
-/* ---- Revocations ---- */
-
-static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
-{
-	const struct session *s = w->s;
-
-	json_set(w->json, "revoked", json_u64(s->change->outcome.revoked));
-	json_set(w->json, "revoked_before",
-	    json_u64(s->change->outcome.revoked_before));
-	json_set(
-	    w->json, "revoking", json_boolean(s->change->outcome.revoking));
-	if (scope_is_kind(r->by) || w->nobody)
-		return;
-	revoke_tell_count(w->words, s);
-	(void)fputs(s->change->outcome.revoking
-			? "; the rest are being revoked.\n"
-			: ".\n",
-	    w->words);
-	imported_warn_unrevoked(w->s, r);
-}
-
-/* A large revocation goes on in later entries, whose CRLs count too. */
-static enum code finished_at(
-    struct afterwards *w, uint64_t *index, struct err *e)
-{
-	json_t *view;
-	enum code rc;
-
-	*index = w->index;
-	if (!w->s->change->outcome.revoking && !w->again)
-		return E_OK;
-	if ((rc = session_get(w->s, "/v1/view", &view, e)) != E_OK)
-		return err_wrap(e, rc, APPLIED);
-	if (json_is_true(json_object_get(view, "revoking")) ||
-	    (json_object_get(view, "revoking") == NULL &&
-		w->s->change->outcome.revoking))
-		return err_set(e, E_UNAVAILABLE,
-		    APPLIED ", and certificates are still being revoked: run "
-			    "quorate submit again with --wait all");
-	if (output_number(view, "applied") > *index)
-		*index = output_number(view, "applied");
-	return E_OK;
-}
-
-static enum code after_revocation(struct afterwards *w, struct err *e)
-{
-	struct revoke_wait done = {.commands = request_envelope(w->r)->commands,
-	    .n = request_envelope(w->r)->commands_n,
-	    .lacking = json_array(),
-	    .earlier = w->again || w->s->change->outcome.revoking ||
-		       w->s->change->outcome.revoked_before > 0};
-	uint64_t index;
-	enum code rc = revoke_check_issuers(w->s, w->index, done.earlier, e);
-	bool waits = rc == E_OK && w->wait;
-
-	if (!w->again)
-		tell_revoked(w, &request_envelope(w->r)->commands[0].u.revoke);
-	if (waits && (rc = finished_at(w, &index, e)) == E_OK &&
-	    (rc = revoke_wait(w->s, index, &done, e)) == E_OK) {
-		revoke_wait_tell(w->words, &done);
-		json_set(w->json, "lacking", json_incref(done.lacking));
-	}
-	json_set(w->json, "published_everywhere",
-	    json_boolean(
-		waits && rc == E_OK && revoke_wait_is_complete(&done)));
-	json_decref(done.lacking);
-	return waits ? afterwards_excuse(w, rc, e) : rc;
 }
 
 /* ---- Changes of trust ---- */
@@ -204,13 +132,11 @@ enum code afterwards_run(struct afterwards *w, struct err *e)
 	struct span repeats = order_file_repeats(&w->r->file);
 	enum code rc = E_OK;
 
-	if (env->commands[0].kind == CA_ADMIN_REVOKE)
-		return after_revocation(w, e);
 	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
 		rc = after_command(w, &env->commands[i], e);
 	if (rc == E_OK && w->wait)
 		rc = wait_everywhere(w, e);
 	if (repeats.len > 0)
 		tell_repeat(w, repeats);
-	return afterwards_excuse(w, rc, e);
+	return excuse(w, rc, e);
 }

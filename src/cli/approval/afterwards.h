@@ -14,7 +14,6 @@ struct afterwards {
 	bool wait;      /* until every node publishes the change */
 	bool strict;    /* `submit` has --wait itself, and exits as the command
 			   would */
-	bool nobody;    /* a revocation matched no certificate */
 	bool again;     /* an earlier `submit` had it applied */
 	bool in_effect; /* it changes nothing, so it was not sent */
 	bool warned;    /* of nodes that lack an issuer's revocation */
@@ -30,9 +29,5 @@ void afterwards_prepare(struct afterwards *w);
 enum code afterwards_wait(struct afterwards *w, struct err *e) MUST_CHECK;
 /* An error leaves the request applied, and its text says so. */
 enum code afterwards_run(struct afterwards *w, struct err *e) MUST_CHECK;
-/* Turns a failed wait into a warning unless w->strict: scripts for 1.1.0 expect
- * status 0 once the request is applied. */
-enum code afterwards_excuse(
-    const struct afterwards *w, enum code rc, struct err *e) MUST_CHECK;
 
 #endif

@@ -13,12 +13,11 @@
 #include "cli/approval/asked.h"
 #include "cli/change/restoring.h"
 #include "cli/term/terminal.h"
-#include "cli/certs/enforcement.h"
 #include "cli/certs/lift.h"
+#include "cli/certs/revocation.h"
 #include "cli/certs/revoke_answer.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
-#include "cli/certs/revoke_wait.h"
 #include "cli/certs/suspension.h"
 #include "cli/certs/suspension_result.h"
 #include "cli/roots/rotation.h"
@@ -146,28 +145,9 @@ static enum code confirm_in_effect(struct afterwards *w, struct err *e)
 
 /* ---- Output ---- */
 
-static enum code tell_unlogged(
-    struct cli_args *a, const struct afterwards *w, struct err *e)
-{
-	enum code rc = E_OK;
-
-	if (a->form == FORM_JSON) {
-		rc = output_pack(a, e, "{s:O, s:n, s:b, s:O, s:O*}", "orders",
-		    w->r->acts, "index", "logged", false, "nodes",
-		    w->s->change->reach.delivery, "enforcement",
-		    w->s->change->reach.enforcement);
-	} else {
-		deliver_print(a->out, w->s);
-	}
-	return rc == E_OK && w->wait
-		   ? afterwards_excuse(w, revoke_wait_unlogged(e), e)
-		   : rc;
-}
-
 static enum code finish_in_json(
     struct cli_args *a, struct afterwards *w, struct err *e)
 {
-	const struct session *s = w->s;
 	char *unused = NULL;
 	size_t size;
 	enum code rc;
@@ -176,21 +156,11 @@ static enum code finish_in_json(
 		return err_nomem(e);
 	json_set(w->json, "orders", json_incref(w->r->acts));
 	json_set(w->json, "index", json_u64(w->index));
-	if (s->change->reach.delivery != NULL) {
-		json_set(w->json, "logged", json_true());
-		json_set(
-		    w->json, "nodes", json_incref(s->change->reach.delivery));
-	}
-	if (s->change->reach.enforcement != NULL)
-		json_set(w->json, "enforcement",
-		    json_incref(s->change->reach.enforcement));
 	rc = afterwards_run(w, e);
 	(void)fclose(w->words);
 	free(unused);
-	if (rc != E_OK) {
-		deliver_print(a->err, s);
+	if (rc != E_OK)
 		return rc;
-	}
 	return json_failed(w->json) ? err_nomem(e)
 				    : output_pack(a, e, "O", w->json);
 }
@@ -218,13 +188,12 @@ static enum code finish_in_words(
 		(void)fputs(
 		    "This is already in effect, so nothing was logged.\n",
 		    a->out);
-	else if (is_repeat(w) ||
-		 request_envelope(w->r)->commands->kind == CA_ADMIN_REVOKE)
-		(void)fprintf(a->out, "The approval request was %sapplied%s.\n",
-		    is_repeat(w) ? "already " : "", LOGGED_AT(a, w->index));
+	else if (is_repeat(w))
+		(void)fprintf(a->out,
+		    "The approval request was already applied%s.\n",
+		    LOGGED_AT(a, w->index));
 	else
 		print_applied(a, w);
-	deliver_print(a->out, w->s);
 	w->words = a->out;
 	return afterwards_run(w, e);
 }
@@ -260,60 +229,82 @@ static enum code finish_lift(
 
 /* ---- The command ---- */
 
-static const struct ca_revoke *block_of(
-    const struct session *s, const struct request *r)
+/* A script finds the table on the first line.  On a terminal it is a detail. */
+static void print_table_first(struct cli_args *a, const struct afterwards *w)
 {
-	const struct ca_envelope *env = request_envelope(r);
-
-	return revoke_deny_block(s, env->commands, env->commands_n);
+	if (a->form == FORM_JSON || terminal_is(a->out))
+		return;
+	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+	(void)fputc('\n', a->out);
 }
 
-/* The first lines, for a revocation or a lift. */
-static void answer(struct cli_args *a, struct afterwards *w)
+static void print_table_last(struct cli_args *a, const struct afterwards *w)
+{
+	if (a->form == FORM_JSON || !terminal_is(a->out) ||
+	    (!cli_flag(a, "--verbose") &&
+		json_object_get(w->asked, ASKED_UNNAMED) == NULL))
+		return;
+	(void)fputc('\n', a->out);
+	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+}
+
+static enum code send_request(struct afterwards *w, struct err *e)
+{
+	return w->in_effect ? confirm_in_effect(w, e)
+			    : send_parts(w->s->args, w, e);
+}
+
+static enum code send_revocation(struct revocation *r, void *arg, struct err *e)
+{
+	struct afterwards *w = arg;
+	enum code rc = send_request(w, e);
+
+	r->index = w->index;
+	r->again = w->again;
+	return rc;
+}
+
+static enum code submit_revocation(
+    struct cli_args *a, struct afterwards *w, struct err *e)
 {
 	const struct ca_envelope *env = request_envelope(w->r);
-	struct revoke_answer r = {
-	    env->commands, env->commands_n, w->index, false, a->operands[0]};
-	bool words = a->form != FORM_JSON;
+	struct revocation r = {.s = w->s,
+	    .commands = env->commands,
+	    .n = env->commands_n,
+	    .file = a->operands[0],
+	    .orders = w->r->acts,
+	    .waits = w->wait,
+	    .lenient = !w->strict};
+	enum code rc = revocation_send(&r, send_revocation, w, e);
 
-	if (env->commands->kind == CA_ADMIN_LIFT_BLOCK && words &&
-	    w->s->change->reach.delivery == NULL)
-		(void)revoke_answer_held(
-		    a->out, w->s, &env->commands->u.revoke);
-	if (env->commands->kind != CA_ADMIN_REVOKE)
-		return;
-	w->nobody = r.nobody = !w->again && revoke_answer_is_nobody(w->s, &r);
-	if (words || r.nobody)
-		revoke_answer_print(words ? a->out : a->err, w->s, &r);
-	if (words && !r.nobody)
-		revoke_answer_tell_unblocked(a->out, r.commands, r.n);
+	if (rc != E_OK)
+		return rc;
+	print_table_first(a, w);
+	rc = revocation_finish(a, &r, e);
+	print_table_last(a, w);
+	return rc;
 }
 
-static enum code tell(
-    struct cli_args *a, struct afterwards *w, bool lifts, struct err *e)
+static enum code submit_other(
+    struct cli_args *a, struct afterwards *w, struct err *e)
 {
-	bool lacking = lifts && !lift_is_everywhere(w->s);
-	bool piped = !terminal_is(a->out);
+	const struct ca_admin *first = request_envelope(w->r)->commands;
+	bool lifts = first->kind == CA_ADMIN_LIFT_BLOCK;
 	enum code rc;
 
-	/* A script finds the table on the first line. */
-	if (piped && a->form != FORM_JSON) {
-		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
-		(void)fputc('\n', a->out);
-	}
-	answer(a, w);
-	rc = lacking         ? finish_lift(a, w, e)
-	     : w->index == 0 ? tell_unlogged(a, w, e)
-			     : finish(a, w, e);
-	if (a->form == FORM_JSON)
+	afterwards_prepare(w);
+	if ((rc = send_request(w, e)) != E_OK)
 		return rc;
-	if (!w->nobody)
-		enforcement_print(a->out, w->s);
-	if (!piped && (cli_flag(a, "--verbose") ||
-			  json_object_get(w->asked, ASKED_UNNAMED) != NULL)) {
-		(void)fputc('\n', a->out);
-		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+	print_table_first(a, w);
+	if (lifts && !lift_is_everywhere(w->s)) {
+		rc = finish_lift(a, w, e);
+	} else {
+		if (lifts && a->form != FORM_JSON)
+			(void)revoke_answer_held(
+			    a->out, w->s, &first->u.revoke);
+		rc = finish(a, w, e);
 	}
+	print_table_last(a, w);
 	return rc;
 }
 
@@ -329,26 +320,10 @@ static enum code submit(struct cli_args *a, struct session *s,
 	    .strict = cli_value(a, "--wait") != NULL,
 	    .wait = cli_value(a, "--wait") != NULL ||
 		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
-	bool lifts = request_envelope(r)->commands->kind == CA_ADMIN_LIFT_BLOCK;
-	struct revoke_deny deny;
-	bool denied;
-	enum code rc;
+	enum code rc = request_envelope(r)->commands->kind == CA_ADMIN_REVOKE
+			   ? submit_revocation(a, &w, e)
+			   : submit_other(a, &w, e);
 
-	afterwards_prepare(&w);
-	revoke_deny_begin(&deny, s, block_of(s, r));
-	rc = w.in_effect ? confirm_in_effect(&w, e) : send_parts(a, &w, e);
-	denied = revoke_deny_end(&deny, rc, w.index);
-	if (rc == E_OK)
-		enforcement_follow(s, request_envelope(r)->commands,
-		    request_envelope(r)->commands_n, w.index);
-	if (rc == E_OK)
-		rc = tell(a, &w, lifts, e);
-	else if (!lifts)
-		deliver_print(a->err, s);
-	if (w.strict && w.nobody && w.index != 0)
-		a->exit = EXIT_NOBODY;
-	if (rc == E_OK && !denied)
-		a->exit = EXIT_FAILED;
 	json_decref(w.json);
 	json_decref(w.asked);
 	return rc;
@@ -420,7 +395,7 @@ static enum code run(struct cli_args *a, struct err *e)
 {
 	struct request r = {0};
 	struct session *s;
-	enum code rc = revoke_wait_usage(a, e);
+	enum code rc = wait_usage(a, e);
 
 	if (rc == E_OK)
 		rc = session_open(&s, a, SESSION_OPERATOR, e);

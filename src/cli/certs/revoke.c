@@ -9,23 +9,22 @@
 #include "cli/change/change.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
-#include "cli/certs/enforcement.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/lift.h"
+#include "cli/certs/revocation.h"
 #include "cli/certs/revoke_answer.h"
 #include "cli/certs/revoke_block.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_limits.h"
-#include "cli/certs/revoke_wait.h"
 #include "cli/change/deliver.h"
 #include "cli/session/local.h"
 #include "cli/change/order_optional.h"
-#include "cli/change/unlisted.h"
 #include "cli/term/output.h"
 #include "cli/term/period.h"
 #include "cli/term/reason.h"
 #include "cli/term/wait.h"
+#include "json/json.h"
 
 #define LOOK "quorate cert show SERIAL"
 
@@ -141,7 +140,7 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 	if (names_serial(a) && !imported_is_serial(a->operands[0]) &&
 	    select_check_serial(a->operands[0], e) != E_OK)
 		return E_INVAL;
-	if (revoke_wait_usage(a, e) != E_OK)
+	if (wait_usage(a, e) != E_OK)
 		return E_INVAL;
 	if (cli_flag(a, "--timeout") && wait == NULL)
 		return cli_usage(e, "--timeout needs --wait all");
@@ -159,287 +158,117 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 	return E_OK;
 }
 
-/* ---- The command ---- */
+/* ---- Sending ---- */
 
-static void tell_serial(FILE *f, const struct session *s, const char *serial)
+/* What the signers of an approval request should know. */
+static void tell_ordered(struct session *s, size_t n)
 {
-	if (s->change->outcome.revoked > 0)
-		fprintf(f,
-		    "%s is revoked, including its renewals: %llu certificate%s",
-		    serial, (unsigned long long)s->change->outcome.revoked,
-		    s->change->outcome.revoked == 1 ? "" : "s");
-	else if (s->change->outcome.revoked_before > 0)
-		fprintf(f, "%s was already revoked", serial);
-	else
-		fprintf(f, "%s has expired, so nothing was revoked", serial);
-}
-
-static void tell_named(FILE *f, const struct session *s, const char *name)
-{
-	if (s->change->outcome.revoked > 0)
-		fprintf(f, "%s: %llu certificate%s revoked", name,
-		    (unsigned long long)s->change->outcome.revoked,
-		    s->change->outcome.revoked == 1 ? " is" : "s are");
-	else if (s->change->outcome.revoked_before > 0)
-		fprintf(f, "%s was already revoked", name);
-	else
-		fprintf(f, "%s: no certificate was revoked", name);
-	if (s->change->outcome.revoked > 0 &&
-	    s->change->outcome.revoked_before > 0)
-		fprintf(f, " (%llu already revoked)",
-		    (unsigned long long)s->change->outcome.revoked_before);
-	fprintf(f, ", and it is blocked from new certificates until you run "
-		   "revoke --lift");
-}
-
-static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
-{
-	if (by == CA_REVOKE_POD)
-		fputs(
-		    "In ambient mode, a pod has no certificate of its own, so "
-		    "this does not cut it off: lift the block, and revoke its "
-		    "workload or its --machine.\n",
-		    f);
-	if (by == CA_REVOKE_IDENTITY && strstr(name, "ztunnel") != NULL)
-		fputs("The certificates that ztunnel holds for pods "
-		      "stay valid: revoke its --pod or its --machine.\n",
-		    f);
-}
-
-static void tell_logged(struct cli_args *a, const struct session *s,
-    const char *name, uint64_t index)
-{
-	const struct ca_admin *cmd = s->change->commands;
-	const struct ca_revoke *r = &cmd->u.revoke;
-
-	if (scope_is_kind(r->by))
-		revoke_block_tell(a->out, cmd);
-	else if (cmd->kind == CA_ADMIN_LIFT_BLOCK)
-		fprintf(a->out,
-		    "%s may request certificates again; revoked certificates "
-		    "stay revoked",
-		    name);
-	else if (r->by == CA_REVOKE_MANY)
-		revoke_tell_count(a->out, s);
-	else if (r->by == CA_REVOKE_SERIAL)
-		tell_serial(a->out, s, name);
-	else
-		tell_named(a->out, s, name);
-	fprintf(a->out, "%s.\n", LOGGED_AT(a, index));
-	if (r->by == CA_REVOKE_MANY && revoke_block_given(a)) {
-		revoke_block_tell(a->out, cmd + 1);
-		fputs(".\n", a->out);
-	}
-	if (s->change->outcome.revoking)
-		fprintf(a->out,
-		    "The remaining certificates are being revoked. Run the "
-		    "same command again to see whether that has finished.\n");
-}
-
-static void tell(struct cli_args *a, struct session *s,
-    const struct revoke_answer *answer, const struct revoke_wait *waited)
-{
-	const struct ca_revoke *r = &s->change->commands[0].u.revoke;
-	const char *name =
-	    a->operands_n > 0 ? a->operands[0] : (const char *)r->what.p;
-	bool lift = s->change->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
-	/* Of a serial it is known that it has expired. */
-	bool unknown = answer->nobody && r->by != CA_REVOKE_SERIAL;
-
-	if (lift && revoke_answer_held(a->out, s, r))
-		return;
-	if (unknown || answer->index == 0 ||
-	    (!answer->nobody && revoke_answer_is_bad(s)))
-		revoke_answer_print(a->out, s, answer);
-	if (!unknown && answer->index != 0)
-		tell_logged(a, s, name, answer->index);
-	if (!unknown)
-		revoke_answer_tell_unblocked(a->out, answer->commands, answer->n);
-	if (unknown && r->what.len > 0)
-		tell_nobody(a->out, r->by, name);
-	deliver_print(a->out, s);
-	if (answer->nobody)
-		return;
-	enforcement_print(a->out, s);
-	if (waited != NULL)
-		revoke_wait_tell(a->out, waited);
-}
-
-/* Does the command end with a block in place? */
-static bool blocks(const struct cli_args *a, const struct ca_revoke *r)
-{
-	return !cli_flag(a, "--lift") && r->by != CA_REVOKE_SERIAL &&
-	       (r->by != CA_REVOKE_MANY || revoke_block_given(a));
-}
-
-/* A script sees only the exit status 0, so a person gets the answer too. */
-static enum code tell_unlogged(struct cli_args *a, struct session *s,
-    const struct revoke_answer *answer, struct err *e)
-{
-	enum code rc = E_OK;
-
-	if (a->form != FORM_JSON)
-		tell(a, s, answer, NULL);
-	else if ((rc = deliver_pack_unlogged(a, s, e)) == E_OK && answer->nobody)
-		revoke_answer_print(a->err, s, answer);
-	if (rc != E_OK || cli_value(a, "--wait") == NULL)
-		return rc;
-	return revoke_wait_unlogged(e);
-}
-
-static enum code submit_unless_idle(
-    struct session *s, size_t n, uint64_t *index, struct err *e)
-{
-	enum code rc = revoke_check_idle(s, n, index, e);
-
-	if (rc != E_OK || *index == 0)
-		return rc == E_OK ? session_submit(s, s->change->commands, n,
-					LOOK, index, e)
-				  : rc;
-	s->change->outcome.revoked_before = 1;
-	order_optional_sign(s, s->change->commands, n);
-	return E_OK;
-}
-
-/* *denied: false if a --kube-context did not get its deny rule. */
-static enum code submit_and_deny(
-    struct session *s, size_t n, uint64_t *index, bool *denied, struct err *e)
-{
-	const struct ca_revoke *block =
-	    revoke_deny_block(s, s->change->commands, n);
-	enum code rc = revoke_deny_usage(s, s->change->commands, n, e);
-	struct revoke_deny deny;
-
-	if (rc == E_OK)
-		rc = revoke_deny_guard(s, block, e);
-	revoke_deny_begin(&deny, s, block);
-	if (rc == E_OK)
-		rc = submit_unless_idle(s, n, index, e);
-	*denied = revoke_deny_end(&deny, rc, *index);
-	if (rc == E_OK)
-		enforcement_follow(s, s->change->commands, n, *index);
-	if (s->change->ordered) {
-		cutoff_tell(s->err, s, s->change->commands, n);
-		revoke_answer_tell_unblocked(s->err, s->change->commands, n);
-		if (s->change->commands->u.revoke.keep_rule_s == 0)
-			revoke_answer_tell_outlasting(
-			    s->err, s, s->change->commands);
-	}
-	if (s->change->ordered && cli_flag(s->args, "--kube-context"))
+	cutoff_tell(s->err, s, s->change->commands, n);
+	revoke_answer_tell_unblocked(s->err, s->change->commands, n);
+	if (s->change->commands->u.revoke.keep_rule_s == 0)
+		revoke_answer_tell_outlasting(s->err, s, s->change->commands);
+	if (cli_flag(s->args, "--kube-context"))
 		fputs("quorate: no deny rule is changed yet; give "
 		      "--kube-context to quorate submit.\n",
+		    s->err);
+}
+
+static enum code sign_and_send(struct revocation *r, void *unused, struct err *e)
+{
+	struct session *s = r->s;
+	enum code rc = revoke_check_idle(s, r->n, &r->index, e);
+
+	(void)unused;
+	if (rc == E_OK && r->index != 0) {
+		s->change->outcome.revoked_before = 1;
+		order_optional_sign(s, r->commands, r->n);
+	} else if (rc == E_OK) {
+		rc = session_submit(s, r->commands, r->n, LOOK, &r->index, e);
+	}
+	if (s->change->ordered)
+		tell_ordered(s, r->n);
+	if (rc == E_CONFLICT && r->n > 1)
+		fputs("quorate: nothing was blocked either; --block-only blocks "
+		    "without revoking.\n",
 		    s->err);
 	return rc;
 }
 
-static enum code tell_lift(
-    struct cli_args *a, struct session *s, uint64_t index, struct err *e)
+static enum code check_and_send(struct revocation *r, struct err *e)
 {
-	return lift_finish(a, s, s->change->commands, index,
-	    json_pack("{s:b, s:b, s:i, s:i, s:b, s:b, s:i}", "lifted", true,
-		"blocked", false, "revoked", 0, "revoked_before", 0, "revoking",
-		false, "published_everywhere", false, "issuers", 0),
-	    e);
-}
+	enum code rc;
 
-static enum code pack_logged(struct cli_args *a, const struct session *s,
-    uint64_t index, const struct revoke_wait *waited, struct err *e)
-{
-	return output_pack(a, e,
-	    "{s:I, s:b, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, s:O*, s:O*}",
-	    "index", (json_int_t)index, "lifted", cli_flag(a, "--lift"),
-	    "blocked", blocks(a, &s->change->commands[0].u.revoke), "revoked",
-	    (json_int_t)s->change->outcome.revoked, "revoked_before",
-	    (json_int_t)s->change->outcome.revoked_before, "revoking",
-	    s->change->outcome.revoking, "published_everywhere",
-	    waited != NULL && revoke_wait_is_complete(waited), "issuers",
-	    (json_int_t)s->change->outcome.issuers, "lacking",
-	    waited != NULL ? waited->lacking : NULL, "logged",
-	    s->change->reach.delivery != NULL ? json_true() : NULL, "nodes",
-	    s->change->reach.delivery, "enforcement",
-	    s->change->reach.enforcement);
-}
-
-/* For a revocation that is logged.  w: NULL without --wait. */
-static enum code check_and_wait(struct session *s, uint64_t index,
-    struct revoke_wait *w, struct err *e)
-{
-	enum code rc = revoke_check_issuers(
-	    s, index, s->change->outcome.revoked_before > 0, e);
-
-	if (rc != E_OK || w == NULL)
+	if ((rc = revoke_deny_usage(r->s, r->commands, r->n, e)) != E_OK ||
+	    (rc = revoke_deny_guard(r->s, revoke_deny_block(r->s, r->commands, r->n), e)) != E_OK)
 		return rc;
-	if (s->change->outcome.revoking)
-		return err_set(e, E_UNAVAILABLE,
-		    "%llu certificates are revoked, and the rest are still "
-		    "being revoked: run the same command again",
-		    (unsigned long long)s->change->outcome.revoked);
-	w->earlier = s->change->outcome.revoked_before > 0;
-	return revoke_wait(s, index, w, e);
+	return revocation_send(r, sign_and_send, NULL, e);
 }
 
-static enum code submit_and_tell(struct cli_args *a, struct session *s,
-    size_t commands, struct revoke_wait *w, bool *denied, struct err *e)
-{
-	bool lift = s->change->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
-	struct revoke_answer answer = {.commands = s->change->commands,
-	    .n = commands,
-	    .file = s->change->copy_to};
-	enum code rc = submit_and_deny(s, commands, &answer.index, denied, e);
+/* ---- A lift ---- */
 
-	if (rc == E_CONFLICT && commands > 1)
-		fputs(
-		    "quorate: nothing was blocked either; --block-only blocks "
-		    "without revoking.\n",
-		    a->err);
-	if (rc == E_OK && lift && !lift_is_everywhere(s))
-		return tell_lift(a, s, answer.index, e);
-	if (rc != E_OK && lift)
-		return rc == E_NOTFOUND
-			   ? lift_point_elsewhere(s, s->change->commands, e)
-			   : rc;
-	answer.nobody = rc == E_OK && !lift && revoke_answer_is_nobody(s, &answer);
-	if (rc == E_OK && s->change->reach.delivery != NULL &&
-	    answer.index == 0)
-		return tell_unlogged(a, s, &answer, e);
-	if (rc == E_OK && !lift &&
-	    (rc = check_and_wait(s, answer.index, w, e)) != E_OK &&
-	    (answer.nobody || revoke_answer_is_bad(s)))
-		revoke_answer_print(a->err, s, &answer);
-	if (rc == E_NOTFOUND && output_find(s->change->reach.delivery,
-				    "outcome", "unreachable") == NULL)
-		return rc; /* every node gives that reason */
-	if (rc != E_OK) {
-		deliver_print(a->err, s);
-		enforcement_print(a->err, s);
-		return rc;
+static json_t *lift_json(void)
+{
+	return json_pack("{s:b, s:b, s:i, s:i, s:b, s:b, s:i}", "lifted", true,
+	    "blocked", false, "revoked", 0, "revoked_before", 0, "revoking",
+	    false, "published_everywhere", false, "issuers", 0);
+}
+
+/* Every node has applied it from the log. */
+static enum code report_lifted(struct cli_args *a, const struct revocation *r, struct err *e)
+{
+	const struct ca_revoke *lift = &r->commands->u.revoke;
+
+	if (a->form == FORM_JSON) {
+		json_t *o = lift_json();
+
+		json_set(o, "index", json_u64(r->index));
+		return output_pack(a, e, "o", o);
 	}
-	if (answer.nobody)
-		a->exit = EXIT_NOBODY;
-	if (a->form == FORM_JSON)
-		return pack_logged(a, s, answer.index, w, e);
-	tell(a, s, &answer, w);
+	if (revoke_answer_held(a->out, r->s, lift))
+		return E_OK;
+	if (scope_is_kind(lift->by))
+		revoke_block_tell(a->out, r->commands);
+	else
+		fprintf(a->out,
+		    "%s may request certificates again; revoked certificates "
+		    "stay revoked",
+		    r->name);
+	fprintf(a->out, "%s.\n", LOGGED_AT(a, r->index));
 	return E_OK;
 }
 
-static enum code submit(struct cli_args *a, struct session *s, struct err *e)
+static enum code lift_block(struct cli_args *a, struct revocation *r, struct err *e)
 {
-	char scope[SCOPE_LEN + 1];
-	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
-	struct revoke_wait w = {
-	    .commands = s->change->commands, .n = n, .lacking = json_array()};
-	struct buf ids = {0};
-	bool denied = true;
-	enum code rc = cli_flag(a, "--lift") ? lift_prepare(s, &ids, e) : E_OK;
+	struct buf ids CLEANUP(buf_free) = {0};
+	enum code rc = lift_prepare(r->s, &ids, e);
 
-	if (rc == E_OK)
-		rc = submit_and_tell(
-		    a, s, n, cli_flag(a, "--wait") ? &w : NULL, &denied, e);
-	if (rc == E_OK && !denied)
-		a->exit = EXIT_FAILED;
-	json_decref(w.lacking);
-	buf_free(&ids);
-	return rc;
+	if (rc != E_OK)
+		return rc;
+	if ((rc = check_and_send(r, e)) != E_OK)
+		return rc == E_NOTFOUND ? lift_point_elsewhere(r->s, r->commands, e) : rc;
+	return lift_is_everywhere(r->s)
+		   ? report_lifted(a, r, e)
+		   : lift_finish(a, r->s, r->commands, r->index, lift_json(), e);
+}
+
+/* ---- A revocation ---- */
+
+static enum code carry_out(struct cli_args *a, struct session *s, struct err *e)
+{
+	const char *what = (const char *)s->change->commands->u.revoke.what.p;
+	char scope[SCOPE_LEN + 1];
+	struct revocation r = {.s = s,
+	    .commands = s->change->commands,
+	    .n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1,
+	    .name = a->operands_n > 0 ? a->operands[0] : what,
+	    .file = s->change->copy_to,
+	    .waits = cli_flag(a, "--wait")};
+	enum code rc;
+
+	if (cli_flag(a, "--lift"))
+		return lift_block(a, &r, e);
+	rc = check_and_send(&r, e);
+	return rc == E_OK ? revocation_finish(a, &r, e) : rc;
 }
 
 /* ---- All of a selection ---- */
@@ -545,8 +374,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		revoke_block_warn(s, &r.many);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? try_many(a, s, &r.many, e)
-					      : submit(a, s, e);
-	if (rc == E_OK && !cli_flag(a, "--lift") &&
+					      : carry_out(a, s, e);
+	if (rc == E_OK && cli_flag(a, "--dry-run") && !cli_flag(a, "--lift") &&
 	    !cli_flag(a, "--block-only"))
 		imported_warn_unrevoked(s, &r);
 	buf_free(&keep);

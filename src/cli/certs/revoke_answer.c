@@ -28,13 +28,16 @@
 /* ---- A name that matches nothing ---- */
 
 /* A journal counts only what is newly revoked, so a repeat needs a look too. */
-bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r)
+bool revoke_answer_is_nobody(const struct revocation *r)
 {
+	struct session *s = r->s;
 	const struct ca_revoke *first = &r->commands[0].u.revoke;
 	struct ca_select scope = target_scope(first);
 	struct cutoff known = {0};
 	bool none;
 
+	if (r->again || s->change->outcome.replayed)
+		return false; /* a repeat counts nothing */
 	if (scope_is_kind(first->by))
 		return certs_none(s, &scope);
 	if (r->index != 0)
@@ -49,7 +52,7 @@ bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r)
 	return none;
 }
 
-static const struct ca_revoke *block_of(const struct revoke_answer *r)
+static const struct ca_revoke *block_of(const struct revocation *r)
 {
 	const struct ca_revoke *last = &r->commands[r->n - 1].u.revoke;
 
@@ -63,25 +66,6 @@ static void print_block_command(FILE *f, const struct ca_revoke *block)
 	target_options(&options, block);
 	(void)fprintf(f, "quorate revoke %.*s", SPAN_ARG(options));
 	buf_free(&options);
-}
-
-static void print_nobody(
-    FILE *f, struct session *s, const struct revoke_answer *r)
-{
-	target_tell_unknown(f, s, &r->commands[0].u.revoke);
-	if (r->index != 0 && enforcement_is_partial(s))
-		(void)fputs(
-		    "A node may have certified it offline, which the log "
-		    "does not show: see quorate status.\n",
-		    f);
-	if (block_of(r) == NULL)
-		return;
-	target_print(f, block_of(r));
-	(void)fputs(
-	    " is blocked from new certificates all the same. To undo that: ",
-	    f);
-	print_block_command(f, block_of(r));
-	(void)fputs(" --lift\n", f);
 }
 
 /* ---- Who refuses it ---- */
@@ -188,6 +172,30 @@ static void print_lagging(FILE *f, const struct session *s)
 	(void)fputs(sure ? " may too" : " may still accept it", f);
 }
 
+static bool has_rule(const json_t *row)
+{
+	return is_in(row, "deny_rule", "written");
+}
+
+static bool awaits_rule(const json_t *row)
+{
+	return is_in(row, "deny_rule", "missing") ||
+	       is_in(row, "deny_rule", "in-primary");
+}
+
+/* A deny rule also stops a workload that another CA has certified. */
+static void print_deny_rule(FILE *f, const struct session *s)
+{
+	if (count_rows(s, has_rule) > 0) {
+		(void)fputs(", and a deny rule refuses its connections in ", f);
+		(void)print_clusters(f, s, has_rule);
+	}
+	if (count_rows(s, awaits_rule) > 0) {
+		(void)fputs(", and a deny rule is due in ", f);
+		(void)print_clusters(f, s, awaits_rule);
+	}
+}
+
 /* A registered cluster without a node has no row; NULL: there is none. */
 static const struct ca_cluster *unjudged(const struct session *s)
 {
@@ -206,7 +214,7 @@ static const struct ca_cluster *unjudged(const struct session *s)
 }
 
 static void print_as_server(
-    FILE *f, struct session *s, const struct revoke_answer *r)
+    FILE *f, struct session *s, const struct revocation *r)
 {
 	struct cutoff known = {0};
 	char until[32];
@@ -221,7 +229,7 @@ static void print_as_server(
 }
 
 /* The command revokes a cluster, and all clusters but that one refuse it. */
-static bool lags_alone(const struct session *s, const struct revoke_answer *r)
+static bool lags_alone(const struct session *s, const struct revocation *r)
 {
 	const json_t *rows = s->change->reach.enforcement, *row;
 	const struct ca_revoke *block = block_of(r);
@@ -241,7 +249,7 @@ static bool lags_alone(const struct session *s, const struct revoke_answer *r)
 }
 
 static void print_enforcement(
-    FILE *f, struct session *s, const struct revoke_answer *r)
+    FILE *f, struct session *s, const struct revocation *r)
 {
 	size_t n = json_array_size(s->change->reach.enforcement);
 	const struct ca_cluster *other = unjudged(s);
@@ -328,8 +336,7 @@ static const json_t *first_absent(struct session *s)
 	return NULL;
 }
 
-static void print_next(
-    FILE *f, struct session *s, const struct revoke_answer *r)
+static bool print_next(FILE *f, struct session *s, const struct revocation *r)
 {
 	const json_t *absent = revoke_answer_is_bad(s) ? first_absent(s) : NULL;
 
@@ -348,7 +355,9 @@ static void print_next(
 				(void)fputs(" --block-only", f);
 		}
 		(void)fputs(" --kube-context CONTEXT\n", f);
-	} else if (absent != NULL) {
+		return true;
+	}
+	if (absent != NULL) {
 		(void)fprintf(f, "Next: Start node %llu (",
 		    (unsigned long long)output_number(absent, "id"));
 		output_text(f, output_string(absent, "cluster"));
@@ -361,15 +370,35 @@ static void print_next(
 		}
 		(void)fputc('\n', f);
 	}
+	return absent != NULL;
 }
 
-void revoke_answer_print(
-    FILE *f, struct session *s, const struct revoke_answer *r)
+static void print_nobody(FILE *f, const struct revocation *r)
+{
+	target_tell_unknown(f, r->s, &r->commands[0].u.revoke);
+	if (r->index != 0 && enforcement_is_partial(r->s))
+		(void)fputs(
+		    "A node may have certified it offline, which the log "
+		    "does not show: see quorate status.\n",
+		    f);
+	if (block_of(r) == NULL)
+		return;
+	target_print(f, block_of(r));
+	(void)fputs(" is blocked from new certificates all the same", f);
+	print_deny_rule(f, r->s);
+	(void)fputs(". To undo that: ", f);
+	print_block_command(f, block_of(r));
+	(void)fputs(" --lift\n", f);
+}
+
+bool revoke_answer_print(FILE *f, const struct revocation *r)
 {
 	const struct ca_revoke *first = &r->commands[0].u.revoke;
+	struct session *s = r->s;
+	bool has_next = false;
 
 	if (r->nobody) {
-		print_nobody(f, s, r);
+		print_nobody(f, r);
 	} else {
 		target_print(f, first);
 		(void)fputs(scope_is_kind(first->by)      ? " is blocked"
@@ -382,13 +411,14 @@ void revoke_answer_print(
 					: " as of now, without a block",
 			    f);
 		print_enforcement(f, s, r);
-		print_next(f, s, r);
+		has_next = print_next(f, s, r);
 	}
 	if (r->index == 0)
 		(void)fputs("The revocation is journaled, but not logged: only "
 			    "the nodes "
 			    "that took it have it, until there is a quorum.\n",
 		    f);
+	return has_next;
 }
 
 void revoke_answer_tell_unblocked(

@@ -3,23 +3,15 @@
 #ifndef QUORATE_CLI_REVOKE_ANSWER_H
 #define QUORATE_CLI_REVOKE_ANSWER_H
 
-#include "cli/session/session.h"
-
-struct revoke_answer {
-	const struct ca_admin *commands; /* a revocation, a block or both */
-	size_t n;
-	uint64_t index;   /* 0: it is only journaled */
-	bool nobody;      /* as revoke_answer_is_nobody() says */
-	const char *file; /* that has it signed, for `submit`; or NULL */
-};
+#include "cli/certs/revocation.h"
 
 /* Did commands that were just sent name no unexpired certificate? */
-bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r);
+bool revoke_answer_is_nobody(const struct revocation *r);
 /* Does s->change->reach.enforcement have a cluster that will still accept it in
  * a few seconds? */
 bool revoke_answer_is_bad(const struct session *s);
-void revoke_answer_print(
-    FILE *f, struct session *s, const struct revoke_answer *r);
+/* True: it has named a next step. */
+bool revoke_answer_print(FILE *f, const struct revocation *r);
 
 /* For a namespace or cluster that is revoked without --block. */
 void revoke_answer_tell_unblocked(

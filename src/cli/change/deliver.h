@@ -38,8 +38,7 @@ bool deliver_outcome_is(
 void deliver_print(FILE *f, const struct session *s);
 /* The most certificates that it newly revoked at any node that journaled it. */
 uint64_t deliver_revoked(const struct session *s);
-/* Prints the JSON of a revocation that is journaled and not logged. */
-enum code deliver_pack_unlogged(
-    struct cli_args *a, const struct session *s, struct err *e) MUST_CHECK;
+/* Did a node that was reached refuse it, or fail to confirm it? */
+bool deliver_was_declined(const struct session *s);
 
 #endif

@@ -116,13 +116,17 @@ uint64_t deliver_revoked(const struct session *s)
 	return most;
 }
 
-enum code deliver_pack_unlogged(
-    struct cli_args *a, const struct session *s, struct err *e)
+bool deliver_was_declined(const struct session *s)
 {
-	return output_pack(a, e,
-	    "{s:n, s:b, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O, s:O*}", "index",
-	    "lifted", false, "blocked", false, "revoked", 0, "revoked_before",
-	    0, "revoking", false, "published_everywhere", false, "issuers", 0,
-	    "logged", false, "nodes", s->change->reach.delivery, "enforcement",
-	    s->change->reach.enforcement);
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(s->change->reach.delivery, i, row)
+	{
+		if (!has_outcome(row, "logged") &&
+		    !has_outcome(row, "journaled") &&
+		    !has_outcome(row, "unreachable"))
+			return true;
+	}
+	return false;
 }

@@ -42,6 +42,15 @@ enum code wait_take_timeout(const struct cli_args *a, struct err *e)
 	return E_OK;
 }
 
+enum code wait_usage(const struct cli_args *a, struct err *e)
+{
+	const char *wait = cli_value(a, "--wait");
+
+	return wait == NULL || strcmp(wait, "all") == 0
+		   ? E_OK
+		   : cli_usage(e, "--wait %.20s: expected all", wait);
+}
+
 static uint64_t deadline_of(const struct wait *w)
 {
 	uint64_t none = 0;

@@ -60,6 +60,8 @@ struct wait {
 /* Reads --timeout for the command that begins.  All its waits share that time,
  * from the first on.  A usage error if it is no duration. */
 enum code wait_take_timeout(const struct cli_args *a, struct err *e) MUST_CHECK;
+/* A usage error if --wait has another value than "all". */
+enum code wait_usage(const struct cli_args *a, struct err *e) MUST_CHECK;
 /* False: the time is up, and this round is the last. */
 bool wait_lasts(struct wait *w, uint64_t now_ms);
 unsigned wait_spent_s(const struct wait *w);

@@ -69,6 +69,8 @@ must "and has stopped hearing the primary" wait_for 20 verdict_is degraded unrea
 transcript_soon status-outage 0 status
 transcript outage-revoke-typo 0 revoke shop/crat
 transcript outage-revoke 0 revoke shop/cart
+expect 0 "the rows of nodes and clusters come with --verbose" 'remote: not yet' on_terminal revoke shop/cart --verbose
+expect 0 "and in a pipe" 'node 1 .primary.: was not reached' q revoke shop/cart
 expect 0 "a repeat is not taken for a typo" '^shop/cart is revoked' q revoke shop/cart
 must "the primary returns" node_start primary
 must "both have merged" heal
