@@ -1,4 +1,5 @@
 /* view.c -- the small state as JSON, by the names of ca/model/types.h. */
+#include "ca/model/policy.h"
 #include "ca/model/words.h"
 #include "json/json.h"
 
@@ -111,34 +112,29 @@ static json_t *operator_json(const struct ca_operator *p)
 	return o;
 }
 
+static json_t *setting_json(
+    const struct ca_policy *p, const struct policy_setting *s)
+{
+	struct policy_value v = policy_value_get(p, s);
+
+	switch (s->kind) {
+	case SETTING_FLAG: return json_boolean(v.number);
+	case SETTING_CLUSTER:
+	case SETTING_URL: return json_span(v.texts[0]);
+	case SETTING_LIST: return json_spans(v.texts, v.texts_n);
+	default: return json_u64(v.number);
+	}
+}
+
 static json_t *policy_json(const struct ca_policy *p)
 {
+	const struct policy_setting *all[POLICY_SETTINGS];
 	json_t *o = json_object();
 
+	policy_settings_in(POLICY_IN_JSON, all);
 	json_set(o, "version", json_u64(p->version));
-	json_set(o, "ttl_default_s", json_u64(p->ttl_default_s));
-	json_set(o, "ttl_max_s", json_u64(p->ttl_max_s));
-	json_set(o, "renew_max_s", json_u64(p->renew_max_s));
-	json_set(o, "vm_renew_max_s", json_u64(p->vm_renew_max_s));
-	json_set(o, "istiod_ttl_s", json_u64(p->istiod_ttl_s));
-	json_set(o, "offline_window_s", json_u64(p->offline_window_s));
-	json_set(o, "recovery_cluster", json_span(p->recovery_cluster));
-	json_set(o, "key_copies", json_boolean(p->key_copies));
-	json_set(o, "issuer_settle_ms", json_u64(p->issuer_settle_ms));
-	json_set(o, "quota_identity_per_h", json_u64(p->quota_identity_per_h));
-	json_set(o, "quota_cluster_per_h", json_u64(p->quota_cluster_per_h));
-	json_set(o, "admin_signatures", json_u64(p->admin_signatures));
-	json_set(o, "node_signatures", json_u64(p->node_signatures));
-	json_set(o, "cluster_signatures", json_u64(p->cluster_signatures));
-	json_set(o, "revoke_signatures", json_u64(p->revoke_signatures));
-	json_set(o, "name_constraints", json_boolean(p->name_constraints));
-	json_set(o, "delegated_ttl_s", json_u64(p->delegated_ttl_s));
-	json_set(o, "retention_s", json_u64(p->retention_s));
-	json_set(o, "witnesses", json_spans(p->witnesses, p->witnesses_n));
-	json_set(o, "issuer_crl_url", json_span(p->issuer_exts.crl_url));
-	json_set(o, "issuer_aia_url", json_span(p->issuer_exts.aia_url));
-	json_set(o, "issuer_policies",
-	    json_spans(p->issuer_exts.policies, p->issuer_exts.policies_n));
+	for (size_t i = 0; i < POLICY_SETTINGS; i++)
+		json_set(o, all[i]->name, setting_json(p, all[i]));
 	return o;
 }
 

@@ -1,6 +1,6 @@
 /* admin.c -- what operators register: clusters, nodes, operators, policy. */
 #include "ca/model/blocks.h"
-#include "ca/model/oid.h"
+#include "ca/model/policy.h"
 #include "wire/field.h"
 
 #define ADDRESS_MAX 299
@@ -88,6 +88,20 @@ void operator_fields(
 	field_bool(f, &w->removed, &p->removed);
 }
 
+/* How each kind of row in policy.def is copied.  The compiler checks that the
+ * message and the struct both have the kind's type. */
+#define COPY_SECONDS COPY_NUMBER
+#define COPY_MILLISECONDS COPY_NUMBER
+#define COPY_NUMBER(name, member, row) field_u64(f, &w->name, &p->member)
+#define COPY_SIGNATURES(name, member, row) field_u32(f, &w->name, &p->member)
+#define COPY_FLAG(name, member, row) field_bool(f, &w->name, &p->member)
+#define COPY_CLUSTER COPY_URL
+#define COPY_URL(name, member, row)                                            \
+	field_name(f, &w->name, &p->member, (row).len_max, (row).noun)
+#define COPY_LIST(name, member, row)                                           \
+	field_names(f, &w->n_##name, &w->name, p->member, &p->member##_n,      \
+	    (row).len_max, (row).noun)
+
 void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 {
 	Quorate__Policy *w = field_part(f, at, &quorate__policy__descriptor);
@@ -95,34 +109,9 @@ void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 	if (w == NULL)
 		return;
 	field_u64(f, &w->version, &p->version);
-	field_u64(f, &w->ttl_default_s, &p->ttl_default_s);
-	field_u64(f, &w->ttl_max_s, &p->ttl_max_s);
-	field_u64(f, &w->renew_max_s, &p->renew_max_s);
-	field_u64(f, &w->issuer_settle_ms, &p->issuer_settle_ms);
-	field_u64(f, &w->quota_identity_per_h, &p->quota_identity_per_h);
-	field_u64(f, &w->quota_cluster_per_h, &p->quota_cluster_per_h);
-	field_u32(f, &w->admin_signatures, &p->admin_signatures);
-	field_bool(f, &w->name_constraints, &p->name_constraints);
-	field_u64(f, &w->delegated_ttl_s, &p->delegated_ttl_s);
-	field_u32(f, &w->node_signatures, &p->node_signatures);
-	field_u32(f, &w->cluster_signatures, &p->cluster_signatures);
-	field_u32(f, &w->revoke_signatures, &p->revoke_signatures);
-	field_u64(f, &w->retention_s, &p->retention_s);
-	field_u64(f, &w->vm_renew_max_s, &p->vm_renew_max_s);
-	field_u64(f, &w->istiod_ttl_s, &p->istiod_ttl_s);
-	field_u64(f, &w->offline_window_s, &p->offline_window_s);
-	field_name(f, &w->recovery_cluster, &p->recovery_cluster, CA_NAME_MAX,
-	    "recovery cluster");
-	field_bool(f, &w->key_copies, &p->key_copies);
-	field_name(f, &w->issuer_crl_url, &p->issuer_exts.crl_url,
-	    CA_STATUS_URL_MAX, "issuers' CRL URL");
-	field_name(f, &w->issuer_aia_url, &p->issuer_exts.aia_url,
-	    CA_STATUS_URL_MAX, "issuers' AIA URL");
-	field_names(f, &w->n_issuer_policies, &w->issuer_policies,
-	    p->issuer_exts.policies, &p->issuer_exts.policies_n,
-	    CA_OID_TEXT_MAX, "policy OID");
-	field_names(f, &w->n_witnesses, &w->witnesses, p->witnesses,
-	    &p->witnesses_n, CA_WITNESS_LEN_MAX, "witness");
+#define SETTING(name, member, kind, ...)                                       \
+	COPY_##kind(name, member, policy_settings[POLICY_##name]);
+#include "ca/model/policy.def"
 }
 
 static void join_token_fields(

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
+#include "ca/model/issuer_exts.h"
 #include "cli/founding/init_admins.h"
 #include "cli/founding/init_chart.h"
 #include "cli/keys/ca_key.h"
@@ -13,9 +14,7 @@
 #include "cli/keys/passphrase.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/kube/kube_node.h"
-#include "cli/policy/issuer_options.h"
-#include "cli/policy/key_copies.h"
-#include "cli/policy/recovery_cluster.h"
+#include "cli/policy/policy_options.h"
 #include "cli/roots/init_root.h"
 #include "cli/roots/new_root.h"
 #include "cli/term/output.h"
@@ -203,28 +202,39 @@ static enum code take_window(const struct cli_args *a,
 	return rc == E_OK ? rc : err_wrap(e, rc, "the chart's offlineWindow");
 }
 
-static enum code take_exts(
-    const struct cli_args *a, struct datadir_init *p, struct err *e)
+static enum code check_level(const struct datadir_init *p, struct err *e)
 {
-	enum code rc = issuer_options_take(a, &p->issuer_exts, e);
+	enum code rc = E_OK;
 
-	if (rc != E_OK || p->level == 0 || !ca_issuer_exts_any(&p->issuer_exts))
-		return rc;
-	return ca_level_check(p->level, CA_LEVEL_1_1, "an --issuer- option", e);
+	if (p->level == 0)
+		return E_OK;
+	if (ca_issuer_exts_any(&p->issuer_exts))
+		rc = ca_level_check(
+		    p->level, CA_LEVEL_1_1, "an --issuer- option", e);
+	if (rc == E_OK && p->key_copies)
+		rc = ca_level_check(p->level, CA_LEVEL_1_3, "--key-copies", e);
+	if (rc == E_OK && p->recovery_cluster.len > 0)
+		rc = ca_level_check(
+		    p->level, CA_LEVEL_1_2, "--recovery-cluster", e);
+	return rc;
 }
 
-static enum code take_recovery(
+/* The options that mean the same as those of `policy set`. */
+static enum code take_policy(
     const struct cli_args *a, struct datadir_init *p, struct err *e)
 {
-	enum code rc = recovery_cluster_take(a, &p->recovery_cluster, e);
+	static const enum policy_row rows[] = {POLICY_issuer_crl_url,
+	    POLICY_issuer_aia_url, POLICY_issuer_policies,
+	    POLICY_recovery_cluster, POLICY_key_copies};
+	struct ca_policy given = {0};
+	enum code rc = E_OK;
 
-	if (rc == E_OK)
-		rc = key_copies_take(a, &p->key_copies, e);
-	if (rc == E_OK && p->level != 0 && p->key_copies)
-		rc = ca_level_check(p->level, CA_LEVEL_1_3, KEY_COPIES, e);
-	if (rc != E_OK || p->level == 0 || p->recovery_cluster.len == 0)
-		return rc;
-	return ca_level_check(p->level, CA_LEVEL_1_2, RECOVERY_CLUSTER, e);
+	for (size_t i = 0; rc == E_OK && i < sizeof(rows) / sizeof(*rows); i++)
+		rc = policy_option(a, rows[i], &given, e);
+	p->issuer_exts = given.issuer_exts;
+	p->key_copies = given.key_copies;
+	p->recovery_cluster = given.recovery_cluster;
+	return rc == E_OK ? check_level(p, e) : rc;
 }
 
 /* ---- A first node that the Helm chart installed ---- */
@@ -425,8 +435,7 @@ static enum code run_with(
 	warn_unused(a);
 	if ((rc = corporate_usage(a, true, e)) == E_OK &&
 	    (rc = cli_level(a, &p.level, e)) == E_OK &&
-	    (rc = take_exts(a, &p, e)) == E_OK &&
-	    (rc = take_recovery(a, &p, e)) == E_OK &&
+	    (rc = take_policy(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
 	    (rc = take_window(a, &k, &p, e)) == E_OK &&
 	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK)
@@ -502,7 +511,16 @@ const struct cli_command cli_init[] = {
 	    CLI_GROUP("Under a corporate root"), CORPORATE_OPTIONS,
 	    CLI_GROUP("Adopting an existing CA"), CA_KEY_ADOPT_OPTION,
 	    CA_KEY_PASSWORD_OPTION, CLI_GROUP("Issuer certificates"),
-	    ISSUER_EXTS_OPTIONS,
+	    {"--issuer-crl-url", "URL",
+		"new issuers name the root's CRL below this URL of the nodes' "
+		"HTTP port; or none",
+		CLI_PLAIN},
+	    {"--issuer-aia-url", "URL",
+		"new issuers name the root's certificate (caIssuers) below "
+		"this URL; or none",
+		CLI_PLAIN},
+	    {"--issuer-policies", "OID[,...]",
+		"certificate policies of new issuers; or none", CLI_LIST},
 	    {"--name-constraints", NULL,
 		"limit issuers to the trust domain with X.509 name "
 		"constraints (incompatible with ztunnel)",
@@ -516,7 +534,14 @@ const struct cli_command cli_init[] = {
 		"default: "
 		"the chart's offlineWindow, or 0)",
 		CLI_PLAIN},
-	    KEY_COPIES_OPTION, RECOVERY_CLUSTER_OPTION,
+	    {"--key-copies", "yes|no",
+		"nodes keep a sealed copy of each other's issuer keys, which "
+		"member restore needs",
+		CLI_PLAIN},
+	    {"--recovery-cluster", "NAME",
+		"the only cluster in which recover --alone needs no --force; "
+		"none: any",
+		CLI_PLAIN},
 	    {"--level", "N",
 		"initial feature level (default: the newest); nodes that "
 		"run 1.0 need 6, and 1.1 at most 7",

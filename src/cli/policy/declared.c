@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/values.h"
+#include "cli/policy/policy_options.h"
 #include "cli/term/near.h"
 
 /* Takes one key of a mapping, and its value. */

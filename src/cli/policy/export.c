@@ -3,16 +3,17 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/policy.h"
 #include "cli/policy/changes.h"
 #include "cli/policy/declared.h"
 #include "cli/term/output.h"
 
-/* A member of the view is called as its option, with one of these ends. */
+/* A member of a cluster or a profile is called as its option, with one of these
+ * ends. */
 static const struct {
 	const char *end;
 	int per_s; /* of a duration */
-} ends[] = {{"", 0}, {"s", 0}, {"es", 0}, {"_per_h", 0}, {"_address", 0},
-    {"_s", 1}, {"_ms", 1000}};
+} ends[] = {{"", 0}, {"s", 0}, {"es", 0}, {"_address", 0}, {"_s", 1}};
 
 /* JSON is YAML. */
 static void add_value(struct buf *out, const json_t *v, int per_s)
@@ -34,9 +35,24 @@ static void add_value(struct buf *out, const json_t *v, int per_s)
 	}
 }
 
-/* all: also what is not set. */
-static enum code add_key(struct buf *out, const char *key, const json_t *row,
-    bool all, struct err *e)
+/* Unlike a cluster or a profile, the policy has also what is not set. */
+static void add_policy(struct buf *out, const json_t *policy)
+{
+	buf_add_str(out, "policy:");
+	for (size_t i = 0; i < POLICY_SETTINGS; i++) {
+		const struct policy_setting *s = &policy_settings[i];
+
+		if (s->option == NULL)
+			continue;
+		buf_printf(out, "\n  %s:", s->option + 2);
+		add_value(out, json_object_get(policy, s->name),
+		    s->kind == SETTING_MILLISECONDS ? 1000
+						    : s->kind == SETTING_SECONDS);
+	}
+}
+
+static enum code add_key(
+    struct buf *out, const char *key, const json_t *row, struct err *e)
 {
 	for (size_t i = 0; i < sizeof(ends) / sizeof(*ends); i++) {
 		const json_t *v;
@@ -47,8 +63,8 @@ static enum code add_key(struct buf *out, const char *key, const json_t *row,
 			*c = '_';
 		if ((v = json_object_get(row, name)) == NULL)
 			continue;
-		if (all || changes_is_set(v)) {
-			buf_printf(out, "\n%s%s:", all ? "  " : "    ", key);
+		if (changes_is_set(v)) {
+			buf_printf(out, "\n    %s:", key);
 			add_value(out, v, ends[i].per_s);
 		}
 		return E_OK;
@@ -65,8 +81,7 @@ static enum code add_keys(struct buf *out, const struct cli_command *family,
 	CLI_EACH_OPTION(o, declared_options(family))
 		if (rc == E_OK && strcmp(o->name, "--dry-run") != 0 &&
 		    strcmp(o->name, "--jwks") != 0 && o[1].kind != CLI_FORMER)
-			rc = add_key(
-			    out, o->name + 2, row, family == cli_policy, e);
+			rc = add_key(out, o->name + 2, row, e);
 	return rc;
 }
 
@@ -117,8 +132,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
 	    (rc = session_seen(s, &v, e)) != E_OK)
 		return rc;
-	buf_add_str(&out, "policy:");
-	rc = add_keys(&out, cli_policy, json_object_get(view, "policy"), e);
+	add_policy(&out, json_object_get(view, "policy"));
 	buf_add_str(&out, "\nclusters:");
 	len = out.len;
 	for (size_t i = 0; rc == E_OK && i < v->clusters_n; i++)

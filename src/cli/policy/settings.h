@@ -1,14 +1,12 @@
-/* settings.h -- the options of `policy set`, `cluster set` and `profile set`,
- * for who has them from a file.  What is given replaces what the struct has,
- * and spans borrow from the values.  E_INVAL; or a file is not read. */
+/* settings.h -- the options of `cluster set` and `profile set`, for who has them
+ * from a file.  What is given replaces what the struct has, and spans borrow
+ * from the values.  E_INVAL; or a file is not read. */
 #ifndef QUORATE_CLI_SETTINGS_H
 #define QUORATE_CLI_SETTINGS_H
 
 #include "auth/jwks.h"
 #include "cli/session/session.h"
 
-enum code policy_options(
-    const struct cli_args *a, struct ca_policy *p, struct err *e) MUST_CHECK;
 /* With --jwks the keys borrow from *j, which the caller frees. */
 enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
     struct jwks **j, struct err *e) MUST_CHECK;

@@ -205,6 +205,12 @@ enum code __wrap_session_trust(
 	    .accounts_n = 1,
 	    .dns = {span_str("a.example"), span_str("*.b.example")},
 	    .dns_n = 2};
+	view.policy = (struct ca_policy){.version = 3, /* as in desk.h */
+	    .ttl_default_s = 86400,
+	    .ttl_max_s = 86400,
+	    .renew_max_s = 86400,
+	    .issuer_settle_ms = 120000,
+	    .admin_signatures = 1};
 	view.profiles = &web;
 	view.profiles_n = 1;
 	buf_clear(&root);
