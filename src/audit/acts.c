@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "audit/act_lifts.h"
+#include "audit/policy_text.h"
 #include "base/text.h"
 #include "ca/model/subject.h"
 #include "ca/model/scopes.h"
@@ -132,61 +133,8 @@ static void act_operator(struct act *a, const struct ca_operator *o)
 
 static void act_policy(struct act *a, const struct ca_policy *p)
 {
-	const struct ca_issuer_exts *x = &p->issuer_exts;
-	char fewer[120] = "", ttl[32], max[32], renew[32], settle[32];
-
 	a->kind = "policy";
-	if (p->node_signatures + p->cluster_signatures + p->revoke_signatures >
-	    0)
-		snprintf(fewer, sizeof(fewer),
-		    " (%u for nodes, %u for clusters, %u for revocations; 0 "
-		    "means the same)",
-		    p->node_signatures, p->cluster_signatures,
-		    p->revoke_signatures);
-	buf_printf(&a->what,
-	    "default lifetime %s, maximum %s, renewal without a "
-	    "service-account token %s; administrator signatures per command "
-	    "%u%s; new issuers wait %s",
-	    duration_text(ttl, p->ttl_default_s),
-	    duration_text(max, p->ttl_max_s),
-	    duration_text(renew, p->renew_max_s), p->admin_signatures, fewer,
-	    duration_text(settle, p->issuer_settle_ms / 1000));
-	if (p->quota_identity_per_h > 0)
-		buf_printf(&a->what,
-		    "; quota %llu certificates per hour per identity",
-		    (unsigned long long)p->quota_identity_per_h);
-	if (p->quota_cluster_per_h > 0)
-		buf_printf(&a->what,
-		    "; quota %llu certificates per hour per cluster",
-		    (unsigned long long)p->quota_cluster_per_h);
-	if (p->offline_window_s > 0)
-		buf_printf(&a->what, "; nodes issue without a quorum for %s",
-		    duration_text(ttl, p->offline_window_s));
-	add_names(&a->what, "; recover --alone needs --force outside cluster ",
-	    &p->recovery_cluster, p->recovery_cluster.len > 0);
-	if (p->key_copies)
-		buf_add_str(
-		    &a->what, "; nodes keep sealed copies of each other's keys");
-	if (p->vm_renew_max_s > 0)
-		buf_printf(&a->what, "; VMs renew without a token for %s",
-		    duration_text(ttl, p->vm_renew_max_s));
-	if (p->istiod_ttl_s > 0)
-		buf_printf(&a->what, "; istiod's certificate is valid for %s",
-		    duration_text(ttl, p->istiod_ttl_s));
-	if (p->delegated_ttl_s > 0)
-		buf_printf(&a->what, "; delegated CA lifetime up to %s",
-		    duration_text(ttl, p->delegated_ttl_s));
-	if (p->retention_s > 0)
-		buf_printf(&a->what,
-		    "; certificate records are kept for %llu days",
-		    (unsigned long long)p->retention_s / 86400);
-	add_names(&a->what, "; new issuers point to the root's CRL at ",
-	    &x->crl_url, x->crl_url.len > 0);
-	add_names(&a->what, "; new issuers point to the root's certificate at ",
-	    &x->aia_url, x->aia_url.len > 0);
-	add_names(&a->what, "; new issuers carry the policy OIDs ", x->policies,
-	    x->policies_n);
-	add_names(&a->what, "; log witnesses ", p->witnesses, p->witnesses_n);
+	policy_text_line(&a->what, p);
 }
 
 /* Named by its key id. */

@@ -3,107 +3,15 @@
 #include <string.h>
 
 #include "audit/acts.h"
+#include "audit/policy_text.h"
 #include "ca/model/words.h"
 #include "cli/report/report.h"
 
 /* ---- Policy ---- */
 
-/* Takes the value. */
-static void add_setting(
-    struct report *r, json_t *rows, const char *name, json_t *value)
-{
-	report_add(
-	    r, rows, json_pack("{s:s, s:o}", "name", name, "value", value));
-}
-
-static json_t *duration_or(uint64_t s, const char *if_zero)
-{
-	char text[32];
-
-	return json_string(s == 0 ? if_zero : duration_text(text, s));
-}
-
-static json_t *number_or(uint64_t n, const char *if_zero)
-{
-	return n == 0 ? json_string(if_zero)
-		      : json_sprintf("%llu", (unsigned long long)n);
-}
-
 static json_t *list_or(const struct span *v, size_t n, const char *if_none)
 {
 	return n == 0 ? json_string(if_none) : json_spans(v, n);
-}
-
-static void add_lifetimes(
-    struct report *r, json_t *rows, const struct ca_policy *p)
-{
-	const struct {
-		const char *name, *if_zero;
-		uint64_t s;
-	} all[] = {
-	    {"Default lifetime of a certificate", "0", p->ttl_default_s},
-	    {"Maximum lifetime, unless a long-lived profile applies", "0",
-		p->ttl_max_s},
-	    {"Lifetime of istiod's own certificate", "as for others",
-		p->istiod_ttl_s},
-	    {"Renewal without a service-account token", "not allowed",
-		p->renew_max_s},
-	    {"The same for VMs", "as for others", p->vm_renew_max_s},
-	    {"Issuance without a quorum", "not allowed", p->offline_window_s},
-	    {"Lifetime of a delegated CA", "not allowed", p->delegated_ttl_s},
-	    {"Wait before a new issuer signs", "none",
-		p->issuer_settle_ms / 1000},
-	    {"Retention of certificate records", "forever", p->retention_s},
-	};
-
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
-		add_setting(r, rows, all[i].name,
-		    duration_or(all[i].s, all[i].if_zero));
-}
-
-static void add_signatures(
-    struct report *r, json_t *rows, const struct ca_policy *p)
-{
-	static const struct {
-		const char *name;
-		enum ca_admin_kind kind;
-	} all[] = {
-	    {"Signatures to change policy or operators", CA_ADMIN_SET_POLICY},
-	    {"Signatures to change nodes or issuers", CA_ADMIN_ADD_ISSUER},
-	    {"Signatures to change clusters or profiles", CA_ADMIN_SET_CLUSTER},
-	    {"Signatures to revoke", CA_ADMIN_REVOKE},
-	};
-	struct ca_admin command = {0};
-
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
-		command.kind = all[i].kind;
-		add_setting(r, rows, all[i].name,
-		    number_or(ca_signatures_for(p, &command, 1), "1"));
-	}
-}
-
-static json_t *policy_rows(struct report *r, const struct ca_policy *p)
-{
-	const struct ca_issuer_exts *x = &p->issuer_exts;
-	json_t *rows = json_array();
-
-	add_lifetimes(r, rows, p);
-	add_signatures(r, rows, p);
-	add_setting(r, rows, "Certificates per identity and hour",
-	    number_or(p->quota_identity_per_h, "no limit"));
-	add_setting(r, rows, "Certificates per cluster and hour",
-	    number_or(p->quota_cluster_per_h, "no limit"));
-	add_setting(r, rows, "Name constraints in issuers",
-	    json_boolean(p->name_constraints));
-	add_setting(r, rows, "Policy OIDs in new issuers",
-	    list_or(x->policies, x->policies_n, "none"));
-	add_setting(r, rows, "CRL URL in new issuers",
-	    list_or(&x->crl_url, x->crl_url.len > 0, "none"));
-	add_setting(r, rows, "AIA URL in new issuers",
-	    list_or(&x->aia_url, x->aia_url.len > 0, "none"));
-	add_setting(r, rows, "Log witnesses",
-	    list_or(p->witnesses, p->witnesses_n, "none"));
-	return rows;
 }
 
 static json_t *cluster_rows(struct report *r)
@@ -208,7 +116,8 @@ void report_policy(struct report *r)
 	    "Version %llu, as at the end of the period. Changes during the "
 	    "period are among the actions in the next section.",
 	    (unsigned long long)r->then->policy.version);
-	report_table(r, policy_rows(r, &r->then->policy), setting_columns, "");
+	report_table(
+	    r, policy_text_rows(&r->then->policy), setting_columns, "");
 	html_element(out, "h3", "Clusters");
 	report_table(r, cluster_rows(r), cluster_columns, "There are none.");
 	html_element(out, "h3", "Profiles");

@@ -1,5 +1,6 @@
 /* view.c -- GET /v1/view, /v1/trust, /v1/acts, /v1/proof, /v1/log,
  * /v1/state. */
+#include "audit/policy_text.h"
 #include "ca/model/words.h"
 #include "ca/apply/offline.h"
 #include "front/core/service.h"
@@ -158,6 +159,7 @@ enum code view_get(struct exchange *x, struct err *e)
 		json_t *o = json_view(v);
 
 		json_set(o, "revoking", json_boolean(revoking));
+		json_set(o, "policy_text", policy_text_rows(&v->policy));
 		add_issuers(json_object_get(o, "nodes"), v);
 		add_holders(json_object_get(o, "issuers"), v);
 		add_flagged(o, v);

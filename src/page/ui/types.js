@@ -70,11 +70,10 @@
  *   workloads: string[], emails: string[], keys: string[], usages: string[],
  *   key_usages: string[], subject: string[], allow_subject: string[], strict: boolean,
  *   ocsp: string, crl: string, ttl_default_s: number, ttl_max_s: number }} Profile
- * @typedef {{ ttl_default_s: number, ttl_max_s: number, offline_window_s: number,
- *   retention_s: number, quota_identity_per_h: number, quota_cluster_per_h: number,
- *   admin_signatures: number, node_signatures: number, cluster_signatures: number,
+ * @typedef {{ admin_signatures: number, node_signatures: number, cluster_signatures: number,
  *   revoke_signatures: number }} Policy
- * @typedef {{ policy: Policy, clusters: { name: string, removed: boolean }[],
+ * @typedef {{ name: string, value: string }} Setting
+ * @typedef {{ policy: Policy, policy_text: Setting[], clusters: { name: string, removed: boolean }[],
  *   nodes: { id: number, cluster: string }[], issuers: Issuer[], operators: Operator[],
  *   profiles: Profile[] }} Configuration
  */

@@ -262,7 +262,7 @@ hierarchy Current root\s+quorate.test root.*trust anchor.*east.*key on node 1.*w
 keys root\s+current\s+file\s+declared.*No place is attested.*issuers\s+node 2 .west.\s+file\s+declared
 blocks west.$long\s+namespace.*<b>INC-4712<.b>.*sa.cart\s+identity.*keyCompromise
 certificates?namespace=$long sa.$long\s+✕\srevoked
-profiles web.*est.*$long.example.*Policy
+profiles web.*est.*$long.example.*Policy.*sealed copies of each other.s issuer keys\s+no
 operators admin.*ines\s+auditor
 nodes north is waiting for approval.*quorate issuer approve north.*Members.*south
 audit admin\s+Identity spiffe.*sa.cart.*revoked.*Operator ines.*the root key

@@ -110,7 +110,7 @@ must "west/pay" request far "$(token west pay api)" --cluster west --type rsa204
 must "a profile" q profile set web --door vault --dns '*.shop.example' --account shop/cart
 must "pay is revoked everywhere, and blocked" q revoke --namespace pay --block --comment '<script>T-1</script>'
 changed=$(now_ms)
-must "the policy changes" q policy set --ttl-default 2h
+must "the policy changes" q policy set --ttl-default 2h --key-copies yes --recovery-cluster east
 
 expect 0 "an auditor writes the report" 'issued: 6; revoked: 4' auditor report --since 1h --until today
 expect 1 "an earlier one is kept" 'already exists' auditor report
@@ -124,6 +124,8 @@ the issuer and its holder#^east \| active \|.*\| The signer of node 1, in cluste
 what it cannot know of keys#Whether a private key really is where it was declared
 the leaves' algorithms#^Keys of certificates issued in the period \| RSA-2048 \| 1$
 the policy#^Default lifetime of a certificate \| 2h$
+that key copies are on#^Nodes keep sealed copies of each other's issuer keys \| yes$
+the recovery cluster#^Cluster that may recover alone without --force \| east$
 a profile#^web \|.*\*.shop.example
 a block#^namespace \|.*\| pay$
 an operator with the count of actions#^bob \| revoker \|.*\| 1 \| [0-9a-f]{64}$

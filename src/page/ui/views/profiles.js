@@ -1,24 +1,18 @@
 // Who may request which certificates: the policy and the profiles.
 import { get } from '../api.js';
 import { h } from '../dom.js';
-import { duration, number } from '../format.js';
+import { duration } from '../format.js';
 import { afterCommands, loadPart } from '../loader.js';
 import { href } from '../router.js';
-import { facts, note, panel } from '../widgets.js';
+import { facts, note, panel, table } from '../widgets.js';
 
 /** @import { Page } from '../loader.js' */
-/** @import { Configuration, Policy, Profile } from '../types.js' */
+/** @import { Configuration, Profile, Setting } from '../types.js' */
 
-/** @param {number} perHour */
-const quota = perHour => perHour > 0 ? `${number(perHour)} per hour` : 'none';
-
-/** @param {Policy} p */
-const policyPanel = p => panel('Policy', facts([
-  ['Lifetime', `${duration(p.ttl_default_s)} by default, at most ${duration(p.ttl_max_s)}`],
-  ['Quota per identity', quota(p.quota_identity_per_h)],
-  ['Quota per cluster', quota(p.quota_cluster_per_h)],
-  ['Offline window', p.offline_window_s > 0 ? duration(p.offline_window_s) : 'none'],
-  ['Records are kept', p.retention_s > 0 ? duration(p.retention_s) : 'forever'],
+/** @param {Setting[]} settings in the node's words, which the compliance report has too */
+const policyPanel = settings => panel('Policy', table(settings, [
+  ['Setting', s => s.name],
+  ['Value', s => s.value],
 ]));
 
 /** @param {Profile} p */
@@ -50,10 +44,10 @@ function profilePanel(p) {
 export function profilesView(page) {
   return loadPart(page, {
     load: () => get('/v1/view', page.signal),
-    draw: (/** @type {Configuration} */ { policy, profiles }) => [
+    draw: (/** @type {Configuration} */ { policy_text, profiles }) => [
       profiles.length > 0 ? h('div', { class: 'columns' }, profiles.map(profilePanel))
         : panel(null, note('There are no profiles. Workloads get their SPIFFE ID and no other name.')),
-      policyPanel(policy),
+      policyPanel(policy_text),
     ],
     version: afterCommands,
   });
