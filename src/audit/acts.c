@@ -253,7 +253,8 @@ static void tell_endpoint(struct buf *out, const struct ca_endpoint *p)
 		    out, i == 0 ? " and the CAs with SHA-256 " : ", ", p->cas[i]);
 }
 
-static void act_bundle(struct act *a, const struct ca_bundle *b)
+/* The bundle of our own trust domain never has the active root. */
+static void act_bundle(struct act *a, const struct ca_bundle *b, bool own)
 {
 	a->kind = "bundle";
 	a->ended = !ca_bundle_exists(b);
@@ -263,14 +264,20 @@ static void act_bundle(struct act *a, const struct ca_bundle *b)
 		tell_endpoint(&a->what, &b->endpoint);
 		return;
 	}
+	if (b->certs_n == 0) {
+		buf_add_str(&a->what, own ? "only the active root is trusted"
+					  : "its roots are no longer trusted");
+		return;
+	}
 	buf_printf(&a->what, "%s%zu roots are trusted",
 	    b->of == CA_BUNDLE_NEXT   ? "next root registered: "
 	    : b->of == CA_BUNDLE_LAST ? "previous root kept: "
+	    : own                     ? "besides the active root, "
 				      : "",
 	    b->certs_n);
 	for (size_t i = 0; i < b->certs_n; i++)
 		name_key(&a->what, i == 0 ? " (SHA-256 " : ", ", b->certs[i]);
-	buf_add_str(&a->what, b->certs_n > 0 ? ")" : "");
+	buf_add_str(&a->what, ")");
 	if (ca_bundle_is_polled(b)) {
 		buf_add_str(
 		    &a->what, " in place of any fetched ones, even newer");
@@ -497,7 +504,8 @@ static void act_restore(struct act *a, const struct ca_restore *r)
 		    (unsigned long long)r->survivor);
 }
 
-static void act_of(struct act *a, const struct ca_admin *c)
+static void act_of(
+    struct act *a, const struct ca_envelope *env, const struct ca_admin *c)
 {
 	switch (c->kind) {
 	case CA_ADMIN_SET_NODE: act_node(a, &c->u.set_node); break;
@@ -514,7 +522,9 @@ static void act_of(struct act *a, const struct ca_admin *c)
 		act_issuer(a, c->u.revoke_issuer.issuer, "revoked");
 		break;
 	case CA_ADMIN_SET_TRUST_BUNDLE:
-		act_bundle(a, &c->u.set_trust_bundle);
+		act_bundle(a, &c->u.set_trust_bundle,
+		    span_eq(
+			c->u.set_trust_bundle.trust_domain, env->trust_domain));
 		break;
 	case CA_ADMIN_SET_ROOT_CRL:
 		a->kind = "root CRL";
@@ -562,7 +572,7 @@ void acts_text(struct buf *out, const struct ca_envelope *env)
 	for (size_t i = 0; i < env->commands_n; i++) {
 		struct act a = {.kind = "command"};
 
-		act_of(&a, &env->commands[i]);
+		act_of(&a, env, &env->commands[i]);
 		buf_printf(out, "%s%s%s", i > 0 ? "; " : "", a.kind,
 		    a.name.len > 0 ? " " : "");
 		buf_add_span(out, buf_span(&a.name));
@@ -693,7 +703,7 @@ static void list_envelope(
 	for (size_t i = 0; i < env->commands_n; i++) {
 		struct act a = {0};
 
-		act_of(&a, &env->commands[i]);
+		act_of(&a, env, &env->commands[i]);
 		if (env->commands[i].force)
 			buf_add_str(&a.what, ", with --force");
 		if (lift != NULL)

@@ -67,6 +67,7 @@ must "step 3 is requested" asks step3.pem "${rotate[@]}" --force
 check "the requester is told whom it cuts off" grep 'would stop working: shop/cart' asked
 check "and which backups" grep 'Backups from before step 2' asked
 expect 0 "so is the signer" 'would stop working: shop/cart' as_bob sign step3.pem
+expect 0 "whose table says which root remains" 'bundle .* only the active root is trusted' as_bob sign step3.pem
 expect 0 "who sees the backups too" 'Backups from before step 2' as_bob sign step3.pem
 
 # ---- Step 3, with a node down since its request ----

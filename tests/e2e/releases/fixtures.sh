@@ -50,7 +50,8 @@ as_reported() { # name command...: it prints all that the release printed
 	[ "$version $1" != "1.1.0 west" ] ||
 		wording=('(.journal[] | select(.uri | endswith("/till"))) |= (del(.revoked) | .state = "revoked")')
 	"${@:2}" >"$T/all.json" && without_new_journal <"$T/all.json" >"$T/now.json" && [ -s "$T/now.json" ] &&
-		jq "${wording[@]}" "reported/$1.json" >"$T/then.json" &&
+		jq -f "$ROOT/tests/releases/corrected.jq" "reported/$1.json" >"$T/corrected.json" &&
+		jq "${wording[@]}" "$T/corrected.json" >"$T/then.json" &&
 		lost=$(jq -r --slurpfile old "$T/then.json" \
 			-f "$ROOT/tests/releases/missing.jq" "$T/now.json") || return
 	[ -z "$lost" ] || { head -n 20 <<<"$lost" && return 1; }
