@@ -125,7 +125,8 @@ unpack() { # all-files
 		for name in "${names[@]}"; do
 			[ ! -e "$saved/$name.json" ] || cp -p "$saved/$name.json" "$kept"
 		done
-		echo "Kept a copy of your edited files in $kept" # quorate apply passes this line on
+		echo "Kept a copy of your edited files in $kept"
+		[ -z "${STANDBY_FIELDS-}" ] || echo "copy=$kept" # for quorate apply
 	fi
 	for name in "${names[@]}"; do
 		jq --arg name "$name" '.[$name][]' <<<"$1" >"$saved/$name.new"

@@ -202,9 +202,10 @@ enum code auth_operator(const struct ca_view *view, struct span key,
 	    span_eq(key, view->root.spki) ? &root : ca_view_operator(view, key);
 
 	*out = NULL;
-	/* client/http.c knows this text, and then asks another node. */
+	/* Commands up to 1.3 know this text, and then ask another node. */
 	if (op == NULL || op->removed)
-		return err_set(e, E_DENIED,
+		return err_set_kind(e, E_DENIED,
+		    op == NULL ? ERR_UNKNOWN_OPERATOR : 0,
 		    "the client certificate's key does not belong to an "
 		    "operator%s",
 		    op != NULL ? " any more" : "");

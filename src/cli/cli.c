@@ -198,7 +198,7 @@ static int failure(FILE *f, enum code rc, const struct err *e)
 {
 	const char *cause = pkcs11_sign_failure();
 
-	if (cause != NULL && strstr(e->text, cause) == NULL)
+	if (cause != NULL)
 		output_error(f, cause);
 	output_error(f, e->text);
 	return cli_exit_of(rc);
@@ -207,7 +207,7 @@ static int failure(FILE *f, enum code rc, const struct err *e)
 static int usage_error(
     struct cli_args *a, const struct cli_command *family, const struct err *e)
 {
-	output_error(a->err, e->text + strlen("usage: "));
+	output_error(a->err, e->text);
 	if (a->command != NULL) {
 		fprintf(a->err, "usage: ");
 		help_synopsis(a->err, a->command);
@@ -377,7 +377,7 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 	if (rc == E_OK && (rc = wait_take_timeout(&a, &e)) == E_OK)
 		rc = run(&a, &e);
 	(void)fflush(out); /* both streams may go to one file */
-	if (rc == E_INVAL && strncmp(e.text, "usage: ", 7) == 0)
+	if (rc == E_INVAL && err_is(&e, ERR_USAGE))
 		status = usage_error(&a, family, &e);
 	else if (rc != E_OK)
 		status = failure(errf, rc, &e);

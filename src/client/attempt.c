@@ -503,22 +503,21 @@ static enum verdict run_sockets(struct exchange *x, const struct server *s,
 			return v;
 		/* Another address does not help with our own roots or key. */
 		if (v == TRY_LOST || why.code == E_INVAL || x->key.failed) {
-			err_set(e, why.code, "%s", why.text);
+			err_copy(e, why.code, &why);
 			return v;
 		}
 		outbound_next(
-		    r, x->shaken ? "HTTP exchange" : "TLS handshake", why.text);
+		    r, x->shaken ? "HTTP exchange" : "TLS handshake", &why);
 	}
 	if (x->late)
 		err_set(&why, E_UNAVAILABLE, "cancelled while connecting");
 	else
 		outbound_fault(r, &why);
 	direct = outbound_direct(r);
-	err_set(e, E_UNAVAILABLE, "%s%s", why.text,
-	    direct != NULL &&
-		    (race_winner(direct)[0] != '\0' || race_was_refused(direct))
-		? doubt_port(x, s, port)
-		: "");
+	err_copy(e, E_UNAVAILABLE, &why);
+	if (direct != NULL &&
+	    (race_winner(direct)[0] != '\0' || race_was_refused(direct)))
+		err_append(e, 0, "%s", doubt_port(x, s, port));
 	return TRY_NEXT;
 }
 

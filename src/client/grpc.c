@@ -172,15 +172,6 @@ static enum code set_headers(struct grpc *g, struct err *e)
 	return buf_check(&g->bearer, e);
 }
 
-/* Whether anything was issued is not known, but nobody has it. */
-static enum code explain(enum code rc, struct err *e)
-{
-	char was[sizeof(e->text)];
-
-	snprintf(was, sizeof(was), "%s", e->text);
-	return err_set(e, rc, "%.250s (it is safe to retry)", was);
-}
-
 enum code client_certificate(struct client *c,
     const struct client_cert_request *r, struct buf *chain, char server[300],
     struct err *e)
@@ -211,8 +202,9 @@ enum code client_certificate(struct client *c,
 		rc = set_headers(&g, e);
 	if (rc == E_OK)
 		rc = client_each(c, grpc_try, &g, e);
+	/* Whether anything was issued is not known, but nobody has it. */
 	if (g.asked && (rc == E_UNAVAILABLE || rc == E_TIMEOUT))
-		explain(rc, e);
+		err_append(e, 0, " (it is safe to retry)");
 	buf_free(&body);
 	buf_free(&g.frame);
 	pki_wipe(&g.bearer); /* it holds the token */

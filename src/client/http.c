@@ -13,6 +13,7 @@
 #include <event2/event.h>
 #include <sodium.h>
 
+#include "base/released_text.h"
 #include "http/client/outbound.h"
 #include "pki/pki.h"
 
@@ -239,17 +240,6 @@ struct span client_root(const struct client *c)
 
 /* ---- Failover ---- */
 
-/* A node that is cut off does not know an operator who was added since.  Only
- * the text tells this refusal from others; the second is that of 1.0.0. */
-static bool is_unknown_operator(enum code rc, const struct err *e)
-{
-	return rc == E_DENIED &&
-	       (strcmp(e->text, "the client certificate's key does not belong "
-				"to an operator") == 0 ||
-		   strcmp(e->text, "the client certificate's key is not an "
-				   "operator's") == 0);
-}
-
 /* The server of turn i, or NULL.  There are two rounds, so that slow DNS does
  * not delay failover: the first gives each look-up only connect_ms, and the
  * second waits for those that needed more. */
@@ -266,16 +256,22 @@ static struct server *take_turn(struct client *c, size_t first, size_t i)
 	return s;
 }
 
-/* A proxy's fault that servers share is given once, to leave room. */
-static void add_reason(struct buf *all, const struct server *s, const char *why)
+static bool have_same_proxy_fault(const struct err *a, const struct err *b)
 {
-	const char *direct = strstr(why, OUTBOUND_DIRECTLY);
-	bool shared =
-	    direct != NULL && all->len > 0 &&
-	    memmem(all->p, all->len, why, (size_t)(direct - why) + 1) != NULL;
+	return err_is(a, ERR_BOTH_ROUTES) && err_is(b, ERR_BOTH_ROUTES) &&
+	       a->tail_at != 0 && a->tail_at == b->tail_at &&
+	       memcmp(a->text, b->text, a->tail_at) == 0;
+}
 
-	buf_printf(all, "%s%s: %s%s", all->len > 0 ? "; " : "", s->name,
-	    shared ? "same proxy error" : "", shared ? direct : why);
+/* A proxy's fault that the server before had too is not repeated. */
+static void add_reason(struct buf *all, const struct server *s,
+    const struct err *why, const struct err *before)
+{
+	buf_printf(all, "%s%s: ", all->len > 0 ? "; " : "", s->name);
+	if (have_same_proxy_fault(why, before))
+		buf_printf(all, "same proxy error%s", why->text + why->tail_at);
+	else
+		buf_add_str(all, why->text);
 }
 
 enum code client_each(
@@ -284,7 +280,7 @@ enum code client_each(
 	enum verdict v = TRY_NEXT;
 	enum code rc = E_UNAVAILABLE;
 	size_t first = c->first, refused = 0;
-	struct err unknown = {0};
+	struct err unknown = {0}, before = {0};
 	struct buf all; /* each server's reason */
 
 	buf_init(&all);
@@ -300,16 +296,20 @@ enum code client_each(
 		if (v == TRY_DONE) {
 			c->first = (size_t)(s - c->servers);
 			c->answered = true;
-			if (is_unknown_operator(rc, &one)) {
+			/* A node that is cut off does not know an operator
+			 * who was added since. */
+			if (rc == E_DENIED &&
+			    err_is(&one, ERR_UNKNOWN_OPERATOR)) {
 				unknown = one;
 				v = TRY_NEXT;
 			} else if (rc != E_OK) {
-				err_set(e, rc, "%s", one.text);
+				err_copy(e, rc, &one);
 			}
 		} else if (v == TRY_LOST) {
 			rc = err_set(e, E_TIMEOUT, "%s: %s", s->name, one.text);
 		} else if (!s->unresolved || c->lookup_ms == 0) {
-			add_reason(&all, s, one.text);
+			add_reason(&all, s, &one, &before);
+			before = one;
 			refused += rc == E_EXHAUSTED;
 		}
 	}
@@ -320,15 +320,28 @@ enum code client_each(
 		rc = err_set(e, E_EXHAUSTED, "%.*s", (int)all.len,
 		    all.len > 0 ? (const char *)all.p : "");
 	else if (v == TRY_NEXT)
-		rc = err_set(e, E_UNAVAILABLE, "no server could answer: %.*s",
-		    (int)all.len, all.len > 0 ? (const char *)all.p : "");
+		rc = err_set_kind(e, E_UNAVAILABLE, ERR_NO_SERVER,
+		    "no server could answer: %.*s", (int)all.len,
+		    all.len > 0 ? (const char *)all.p : "");
 	buf_free(&all);
 	return rc;
 }
 
 /* ---- Calls ---- */
 
-/* {"error": code, "why": text} as a node answers. */
+static unsigned kinds_of(const json_t *error)
+{
+	const char *kind = json_string_value(json_object_get(error, "kind"));
+	const char *why = json_string_value(json_object_get(error, "why"));
+
+	if (kind != NULL)
+		return strcmp(kind, "unknown-operator") == 0
+			   ? ERR_UNKNOWN_OPERATOR
+			   : 0;
+	return why != NULL ? released_error_kinds(why) : 0;
+}
+
+/* {"error": code, "why": text} as a node answers, perhaps with a "kind". */
 static enum code node_error(const struct attempt *a, struct err *e)
 {
 	json_t *o =
@@ -338,8 +351,8 @@ static enum code node_error(const struct attempt *a, struct err *e)
 	enum code rc;
 
 	if (name != NULL)
-		rc = err_set(
-		    e, code_from_name(name), "%s", why != NULL ? why : name);
+		rc = err_set_kind(e, code_from_name(name), kinds_of(o), "%s",
+		    why != NULL ? why : name);
 	else
 		rc = err_set(e, a->status >= 500 ? E_UNAVAILABLE : E_INTERNAL,
 		    "returned HTTP %d; is that a quorate node's HTTPS port?",

@@ -82,7 +82,7 @@ enum code post_send(struct post *p, const char *type, struct span body,
 	if (attempt_run(p->client, s, a, &p->last) != TRY_DONE) {
 		/* The proxy's failure must not hide the server's own. */
 		turned = turned && !s->filtered &&
-			 strstr(p->last.text, OUTBOUND_DIRECTLY) == NULL;
+			 !err_is(&p->last, ERR_BOTH_ROUTES);
 		return err_set(e, E_UNAVAILABLE, "%s: %s%s%s", s->name,
 		    turned ? before.text : "", turned ? "; then " : "",
 		    p->last.text);

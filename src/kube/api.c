@@ -328,10 +328,12 @@ static void stop_dialing(struct api *a)
 static bool reroute(struct link *l, const char *why)
 {
 	struct api *a = l->api;
+	struct err fault;
 
 	if (l->stood || a->route == NULL)
 		return false;
-	outbound_next(a->route, "TLS handshake", why);
+	err_set(&fault, E_UNAVAILABLE, "%s", why);
+	outbound_next(a->route, "TLS handshake", &fault);
 	a->current = NULL;
 	link_close(l);
 	return true;

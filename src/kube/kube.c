@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "base/text.h"
 #include "base/thread.h"
 #include "kube/istiod_tls.h"
@@ -146,7 +147,7 @@ static void tell(struct kube *k, const struct err *e)
 	char why[400] = "";
 
 	if (e->code != E_OK)
-		snprintf(why, sizeof(why), "%s", e->text);
+		text_fit(why, sizeof(why), "%s", e->text);
 	else if (!objects_alarm(k->objects, why, sizeof(why)))
 		snprintf(why, sizeof(why), "%s", lesser_alarm(k));
 	if (why[0] == '\0') /* last: it may stay for good, and must hide none */

@@ -23,6 +23,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 
 #define RECONNECT_MIN_MS 50
 #define RECONNECT_MAX_MS 800
@@ -134,13 +135,13 @@ static void report(struct lane *lane, bool doubted)
 	uint64_t now = clock_mono_ms();
 
 	pthread_mutex_lock(&l->mesh->lock);
-	snprintf(lane->fault, sizeof(lane->fault), "%s", why);
+	text_fit(lane->fault, sizeof(lane->fault), "%s", why);
 	lane->doubted = doubted;
 	pthread_mutex_unlock(&l->mesh->lock);
-	if (l->former || strcmp(why, lane->logged) == 0 ||
+	if (l->former || strcmp(lane->fault, lane->logged) == 0 ||
 	    (lane->logged_ms != 0 && now - lane->logged_ms < FAULT_LOG_MS))
 		return;
-	snprintf(lane->logged, sizeof(lane->logged), "%s", why);
+	text_fit(lane->logged, sizeof(lane->logged), "%s", why);
 	lane->logged_ms = now;
 	log_event(EV_peer_unreachable, "id=%llu address=%s why=\"%s\"",
 	    (unsigned long long)l->peer, l->address, why);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shown.h"
 #include "pki/chain.h"
 #include "pki/foreign/upstream.h"
 #include "pki/foreign/upstream_crl.h"
@@ -103,8 +104,8 @@ static bool try_verifiers(struct check *c, const struct ca_upstream *u)
 		return true;
 	sha256_of(f.ca, u->certs[0]);
 	f.fault = who == VERIFIER_ZTUNNEL ? PATH_ZTUNNEL : PATH_INVALID;
-	snprintf(f.text, sizeof(f.text), "%.199s", said.rejects[who].text);
-	f.text[strcspn(f.text, ";")] = '\0'; /* its own remedy follows */
+	err_drop_tail(&said.rejects[who]); /* the finding has its own remedy */
+	text_fit(f.text, sizeof(f.text), "%s", said.rejects[who].text);
 	if (c->out->n < TRUST_FINDINGS_MAX)
 		c->out->list[c->out->n++] = f;
 	return who == VERIFIER_ZTUNNEL;

@@ -17,6 +17,7 @@
 
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "store/internal.h"
 
 #define RAFT "raft"
@@ -67,7 +68,7 @@ enum code heal_open_raft(struct store *s, struct err *e)
 	if (rc == E_OK)
 		rc = check_pages(s, RAFT, &meta_whole, e);
 	if (rc == E_CORRUPT && meta_whole && e != NULL) {
-		snprintf(s->log_damage, sizeof(s->log_damage), "%s", e->text);
+		text_fit(s->log_damage, sizeof(s->log_damage), "%s", e->text);
 		flags |= MDB_RDONLY; /* its free list is not to be trusted */
 		rc = E_OK;
 	}
@@ -229,7 +230,7 @@ static void find_damage(struct store *s, enum code *rc, struct err *e)
 	if (*rc != E_OK && *rc != E_CORRUPT)
 		err_set(e, *rc, "%s", why.text);
 	else if (*rc == E_CORRUPT)
-		snprintf(s->log_damage, sizeof(s->log_damage), "%s", why.text);
+		text_fit(s->log_damage, sizeof(s->log_damage), "%s", why.text);
 	else if (s->log_damage[0] == '\0' &&
 		 s->durable.index < s->boundary.index)
 		snprintf(s->log_damage, sizeof(s->log_damage),

@@ -4,6 +4,8 @@
  * back.  So what would take the last of something away is refused, unless the
  * command says that this is meant.  Who is alive the state does not know: the
  * command line asks the nodes for that (src/cli/change/left.c). */
+#include <string.h>
+
 #include "ca/apply/standing.h"
 #include "ca/internal.h"
 
@@ -129,14 +131,23 @@ static const struct {
 	"quorate member list"},
 };
 
+static bool forbid_unforced(
+    struct ca_result *out, const char *why, const char *first)
+{
+	static const char offer[] = "; --force overrides this check";
+
+	(void)forbid(out, CA_CONFLICT, "%s first (%s)%s", why, first, offer);
+	out->offer_at = strlen(out->why) - strlen(offer);
+	return false;
+}
+
 bool left_check(const struct ca_view *was, const struct ca_view *v,
     uint64_t now_s, struct ca_result *out)
 {
 	for (size_t i = 0; i < sizeof(needs) / sizeof(*needs); i++)
 		if (needs[i].has(was, was, now_s) &&
 		    !needs[i].has(v, was, now_s))
-			return forbid(out, CA_CONFLICT,
-			    "%s first (%s); --force overrides this check",
-			    needs[i].why, needs[i].first);
+			return forbid_unforced(
+			    out, needs[i].why, needs[i].first);
 	return true;
 }

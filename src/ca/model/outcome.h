@@ -36,6 +36,8 @@ struct ca_result {
 	enum ca_outcome outcome;
 	enum code code; /* what the edge answers; E_OK for OK and REPEATED */
 	char why[200];  /* for people; empty when OK */
+	/* Where the last clause of `why` begins, if that offers --force. */
+	size_t offer_at;
 	/* Living certificates: those that this entry revoked, and those that it
 	 * named and that were revoked before. */
 	uint64_t revoked, revoked_before;

@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/shown.h"
 #include "ca/internal.h"
 
 /* What the edge answers for each outcome. */
@@ -34,7 +35,8 @@ static void set_outcome(
 {
 	out->outcome = o;
 	out->code = outcome_codes[o];
-	vsnprintf(out->why, sizeof(out->why), fmt, ap);
+	out->offer_at = 0;
+	text_vfit(out->why, sizeof(out->why), fmt, ap);
 }
 
 enum code refuse(struct ca_result *out, enum ca_outcome o, const char *fmt, ...)

@@ -171,6 +171,15 @@ enum code ca_replay_copy(
 	return rc;
 }
 
+static enum code deny(const struct ca_result *r, struct err *e)
+{
+	if (r->offer_at == 0)
+		return err_set(e, E_DENIED, "%s", r->why);
+	err_set(e, E_DENIED, "%.*s", (int)r->offer_at, r->why);
+	err_append(e, ERR_OFFERS_FORCE, "%s", r->why + r->offer_at);
+	return E_DENIED;
+}
+
 static enum code suppose_by(struct ca_replay *r,
     enum code (*run)(
 	struct ca *, const struct ca_admin *, struct ca_result *, struct err *),
@@ -183,7 +192,7 @@ static enum code suppose_by(struct ca_replay *r,
 	if ((rc = run(r->ca, c, &result, e)) != E_OK ||
 	    (rc = state_end(r->ca, refused(&result), e)) != E_OK)
 		return rc;
-	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
+	return refused(&result) ? deny(&result, e) : E_OK;
 }
 
 enum code ca_replay_suppose(
@@ -219,7 +228,7 @@ static enum code suppose_profile(
 	if ((rc = profile_set(ca, s->was, c, &result, e)) != E_OK ||
 	    (rc = state_end(ca, refused(&result), e)) != E_OK)
 		return rc;
-	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
+	return refused(&result) ? deny(&result, e) : E_OK;
 }
 
 enum code ca_replay_suppose_next(struct ca_replay *r, struct ca_series *s,

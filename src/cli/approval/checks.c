@@ -388,7 +388,7 @@ static enum code take_step(struct session *s, struct checks *k,
 	else if (rc == E_DENIED)
 		rc = E_OK;
 	else if (rc != E_OK)
-		(void)err_set(e, rc, "%s", k->refusal.text);
+		(void)err_copy(e, rc, &k->refusal);
 	if (rc == E_OK)
 		rc = check_gains(&t, e);
 	for (size_t i = 0; rc == E_OK && i < sizeof(table) / sizeof(*table);

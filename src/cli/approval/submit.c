@@ -363,7 +363,7 @@ static enum code dispatch(
 	/* After a check that timed out, the outcome is not in doubt. */
 	if (!r->logged && (rc = request_check(r, s, &k, e)) != E_OK)
 		return err_wrap(e, rc == E_TIMEOUT ? E_UNAVAILABLE : rc,
-		    strstr(e->text, "--force") != NULL
+		    err_is(e, ERR_OFFERS_FORCE)
 			? "not submitted, because the request was written "
 			  "without --force"
 			: "not submitted");

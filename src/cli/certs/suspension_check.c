@@ -65,7 +65,7 @@ static enum code check_silent(const struct facts *f, struct err *e)
 		if (suspension_names(f->v, f->c, n->id) &&
 		    is_reachable(f, n->id) &&
 		    ca_has_right(ca_who(f->v, n->id), CA_IS_TRUSTED))
-			return err_set(e, E_CONFLICT,
+			return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 			    "node %llu (%.*s) is running, and keeps giving "
 			    "pods certificates that other clusters would "
 			    "refuse; if it is stolen, add --force",
@@ -154,7 +154,7 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 		    (!due && is_confirmed(f, crl, node)))
 			continue;
 		*runs = member && is_reachable(f, node);
-		return err_set(e, E_CONFLICT,
+		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 		    "the CRL of node %llu (%.63s) %s, which proxies would "
 		    "accept again: %s, or add --force",
 		    (unsigned long long)node, output_string(row, "cluster"),
@@ -185,7 +185,7 @@ static enum code check_published(
 
 		if (rc == E_OK && at != 0 && row != NULL &&
 		    suspension_names(f->v, f->c, output_number(row, "node")))
-			rc = err_set(e, E_CONFLICT,
+			rc = err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 			    "node %llu publishes an older CRL of issuer %.63s, "
 			    "so its proxies would accept revoked certificates "
 			    "again: see quorate status, or add --force",

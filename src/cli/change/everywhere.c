@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/released_text.h"
 #include "cli/term/output.h"
 #include "cli/change/unlisted.h"
 #include "cli/session/view.h"
@@ -79,7 +80,7 @@ static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
 	json_array_foreach(json_object_get(status, "alarms"), i, row)
 	{
 		if (json_is_string(row) &&
-		    strstr(json_string_value(row), "migrate plan") != NULL)
+		    released_alarm_is_other_ca(json_string_value(row)))
 			ok = json_object_set_new(
 				 found, name, json_string("other_ca")) == 0;
 	}

@@ -66,14 +66,14 @@ static enum code check_quorum(const struct ca_view *v, const json_t *members,
 		    "wait until it is a voter (quorate member list)",
 		    (unsigned long long)node);
 	if (is_suspended(v, away))
-		return err_set(e, E_CONFLICT,
+		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 		    "without node %llu, the quorum would depend on node %llu "
 		    "(%.63s), which is suspended: remove that one "
 		    "first; " FORCE,
 		    (unsigned long long)node,
 		    (unsigned long long)output_number(away, "id"),
 		    output_string(away, "cluster"));
-	return err_set(e, E_CONFLICT,
+	return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 	    "removing node %llu would leave no quorum: of the %zu remaining "
 	    "voters, %zu %s reachable. Start node %llu (%.63s) first, or "
 	    "remove that one; " FORCE,
@@ -118,13 +118,13 @@ static enum code check_another(
     struct issuers who, const char *what, struct err *e)
 {
 	if (!who.another)
-		return err_set(e, E_CONFLICT,
+		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 		    "%s is the last one that issues certificates: without it "
 		    "no workload would get one. Add a node for a cluster, and "
 		    "wait until it is issuing (quorate member list); " FORCE,
 		    what);
 	if (!who.another_for_mesh && !who.it_doors_only)
-		return err_set(e, E_CONFLICT,
+		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 		    "%s is the last one that issues Istio workload "
 		    "certificates: the others are down, or serve only "
 		    "enrollment protocols. Start all nodes, give one an issuer "
@@ -229,7 +229,7 @@ enum code left_for_mesh(const struct cli_args *a, struct session *s,
 				   (rc = session_seen(s, &v, e)) != E_OK ||
 				   others_sign(v, members, cluster)))
 		return rc;
-	return err_set(e, E_CONFLICT,
+	return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 	    "no reachable node would be left to issue Istio workload "
 	    "certificates: name one cluster and start the nodes of the others, "
 	    "or use --force");

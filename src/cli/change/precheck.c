@@ -53,14 +53,17 @@ static bool takes_force(const struct cli_args *a)
 static enum code object(
     const struct trial *t, const char *harm, const char *way_out, struct err *e)
 {
-	if (!t->forced)
-		return err_set(e, E_CONFLICT,
-		    "after this change, %s. It was not made: %s (" GUIDE ")%s",
-		    harm, way_out,
-		    takes_force(t->s->args) ? ", or accept that with --force"
-					    : "");
-	fprintf(t->s->err, "Warning: after this change, %s.\n", harm);
-	return E_OK;
+	if (t->forced) {
+		fprintf(t->s->err, "Warning: after this change, %s.\n", harm);
+		return E_OK;
+	}
+	err_set(e, E_CONFLICT,
+	    "after this change, %s. It was not made: %s (" GUIDE ")", harm,
+	    way_out);
+	if (takes_force(t->s->args))
+		err_append(
+		    e, ERR_OFFERS_FORCE, ", or accept that with --force");
+	return E_CONFLICT;
 }
 
 /* ---- The mesh's verifiers ---- */
@@ -200,8 +203,7 @@ static enum code fetch_notices(struct client *c, struct buf *out, struct err *e)
 		}
 		json_decref(status);
 	}
-	return answered ? buf_check(out, e)
-			: err_set(e, why.code, "%s", why.text);
+	return answered ? buf_check(out, e) : err_copy(e, why.code, &why);
 }
 
 static enum code check_promoted(

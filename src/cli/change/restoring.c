@@ -120,7 +120,7 @@ enum code restoring_check_log(
 
 	if (c->force || !is_rolled_back(s, c, &why))
 		return E_OK;
-	return err_set(e, why.code,
+	return err_set_kind(e, why.code, ERR_OFFERS_FORCE,
 	    "%s. Give it the newest copy, or add --force and repeat them",
 	    why.text);
 }

@@ -271,7 +271,7 @@ static enum code compare_settings(struct comparing *c, struct ca_replay *trust,
 		    "%s",
 		    why.text);
 	else if (rc == E_OK)
-		rc = err_set(e, why.code, "%s", why.text);
+		rc = err_copy(e, why.code, &why);
 	wanted_free(exact);
 	wanted_free(all);
 	wanted_free(stated);

@@ -20,7 +20,7 @@ static enum code cross_sign(
 	enum code rc = import_cross_sign(i, ca, &why);
 
 	if (rc != E_OK && rc != E_DENIED)
-		return err_set(e, rc, "%s", why.text);
+		return err_copy(e, rc, &why);
 	if (rc == E_DENIED)
 		import_warn(i,
 		    "%s did not cross-sign quorate's root: %s. Peers that "

@@ -32,7 +32,7 @@ enum code install_connect(struct install *in, struct err *e)
 	if (rc == E_UNAVAILABLE || rc == E_TIMEOUT)
 		return E_OK;
 	if (rc != E_OK)
-		return err_set(e, rc, "%s", in->unreached.text);
+		return err_copy(e, rc, &in->unreached);
 	rc = session_seen(in->s, &v, e);
 	return rc == E_OK ? domain_check_is(in->f, v, e) : rc;
 }

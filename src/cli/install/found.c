@@ -155,8 +155,7 @@ static enum code make_key(struct install *in, struct err *e)
 		install_say(in, STEP_ASK,
 		    "choose a place for the root key that no administrator can "
 		    "use alone, because that key can add administrators");
-		install_next(in, "quorate apply -f %s --root-key-dir DIR",
-		    SHELL_WORD(in->f->path));
+		install_next_apply(in, "--root-key-dir DIR");
 		halt(in);
 		return E_OK;
 	}

@@ -119,10 +119,7 @@ enum code founding_tell(struct install *in, enum code rc, struct err *e)
 	(void)fprintf(in->a->err, "%.*s", SPAN_ARG(text));
 	buf_clear(&text);
 	if (rc != E_OK) {
-		struct span why = span_str(e->text);
-
-		(void)span_skip(&why, "usage: ");
-		add_in_file_terms(&text, why);
+		add_in_file_terms(&text, span_str(e->text));
 		(void)err_set(e, rc, "%.*s", SPAN_ARG(text));
 	}
 	buf_free(&text);

@@ -47,6 +47,7 @@ struct install {
 
 	json_t *plan;        /* rows of {step, state, text, next?} */
 	const char *step;    /* the name of the one that runs */
+	bool next_is_apply;  /* a row already says how to run this again */
 	bool halted, failed; /* failed: memory ran out */
 };
 
@@ -64,6 +65,8 @@ bool install_do(struct install *in, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void install_not_done(struct install *in);
 /* Gives the last row a command to paste. */
 void install_next(struct install *in, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* The same for this command again, with more options. */
+void install_next_apply(struct install *in, const char *options);
 /* Prints the plan or the result, and sets the exit status. */
 enum code install_report(struct install *in, struct err *e) MUST_CHECK;
 

@@ -86,8 +86,7 @@ void omitted_ask_to_drop(
 	    "If your copy of the file is old, update it and run apply again. "
 	    "Only if you have deleted them on purpose, run",
 	    s->n->name, SPAN_ARG(dropped));
-	install_next(
-	    in, "quorate apply -f %s --drop-values", SHELL_WORD(in->f->path));
+	install_next_apply(in, "--drop-values");
 }
 
 /* A controller keeps no value that rendered/ has lost, so there the sections

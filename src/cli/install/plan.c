@@ -98,6 +98,13 @@ void install_next(struct install *in, const char *fmt, ...)
 	va_end(ap);
 }
 
+void install_next_apply(struct install *in, const char *options)
+{
+	install_next(
+	    in, "quorate apply -f %s %s", SHELL_WORD(in->f->path), options);
+	in->next_is_apply = true;
+}
+
 /* ---- Printing ---- */
 
 static bool is_in(const json_t *row, enum step_state state)
@@ -186,10 +193,8 @@ static void print_result(const struct install *in)
 
 	print_rows(in, STEP_BLOCKED, "Blocked: ");
 	print_rows(in, STEP_ASK, "Waiting: ");
-	for (size_t i = 0; i < json_array_size(in->plan); i++)
-		if (strstr(output_string(json_array_get(in->plan, i), "next"),
-			"quorate apply ") != NULL)
-			return;
+	if (in->next_is_apply)
+		return;
 	shell_word(&again, in->f->path);
 	(void)fprintf(in->a->out,
 	    "Then run this again: quorate apply -f %.*s\n", SPAN_ARG(again));

@@ -250,8 +250,7 @@ static bool hold_unreadable(struct install *in, struct site *s)
 	    "known which values your copy of the file would drop. Restore it "
 	    "from Git and run apply again. To overwrite it, run",
 	    s->n->name);
-	install_next(
-	    in, "quorate apply -f %s --drop-values", SHELL_WORD(in->f->path));
+	install_next_apply(in, "--drop-values");
 	return true;
 }
 

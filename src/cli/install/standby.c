@@ -7,7 +7,6 @@
 #include "cli/term/shell_word.h"
 
 #define SCRIPT "standby/standby.sh"
-#define COPIED "Kept a copy of your edited files in "
 
 static enum code run_script(struct install *in, const struct site *s,
     const char *script, const char *verb, struct buf *said, struct err *e)
@@ -16,7 +15,8 @@ static enum code run_script(struct install *in, const struct site *s,
 	enum code rc;
 
 	if (setenv("PRIMARY_CONTEXT", in->sites[0].n->context, 1) != 0 ||
-	    setenv("REMOTE_CONTEXT", s->n->context, 1) != 0)
+	    setenv("REMOTE_CONTEXT", s->n->context, 1) != 0 ||
+	    setenv("STANDBY_FIELDS", "1", 1) != 0)
 		return err_nomem(e);
 	rc = kubectl_process_run(
 	    &p, (const char *const[]){"bash", "--", script, verb, NULL}, e);
@@ -31,7 +31,7 @@ static void report_copy(
 	struct span line;
 
 	while (span_line(&said, &line))
-		if (span_skip(&line, COPIED))
+		if (span_skip(&line, "copy="))
 			(void)install_do(in,
 			    "%s: replace the standby's files that you edited; "
 			    "a copy is in %.*s",

@@ -498,7 +498,7 @@ enum code successors_check_ml_dsa(
 			one = err_set(&why, E_CONFLICT,
 			    "run it with OpenSSL 3.5 or later first");
 		if ((one = of_node(&v->nodes[i], one, &why)) != E_OK)
-			rc = err_set(e, one, "%s", why.text);
+			rc = err_copy(e, one, &why);
 		json_decref(o);
 	}
 	return rc == E_OK ? rc

@@ -61,8 +61,8 @@ static enum code from_terminal(const char *prompt, const char *once_more,
 
 	output_now();
 	if (tty < 0)
-		return err_set(e, E_NOTFOUND,
-		    "%s" PASSPHRASE_NO_TERMINAL "; %s", prompt, instead);
+		return err_set_kind(e, E_NOTFOUND, ERR_NO_TERMINAL,
+		    "%sthere is no terminal to prompt on; %s", prompt, instead);
 	buf_init(&again);
 	rc = ask(tty, prompt, out, e);
 	if (rc == E_OK && once_more != NULL)

@@ -4,9 +4,6 @@
 
 #include "cli/cli.h"
 
-/* In the text of E_NOTFOUND, if a passphrase or PIN cannot be asked for. */
-#define PASSPHRASE_NO_TERMINAL "there is no terminal to prompt on"
-
 #define PASSPHRASE_OPTION                                                      \
 	{                                                                      \
 		"--passphrase-file", "FILE",                                   \

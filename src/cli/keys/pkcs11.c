@@ -208,8 +208,10 @@ static enum code test_pair(EVP_PKEY *key, struct err *e)
 	if (pki_key_kind(key) == 0)
 		return E_OK;
 	rc = pki_issuer_sign(&sig, key, text, e);
-	if (rc != E_OK && pkcs11_sign_failure() != NULL)
-		rc = err_set(e, E_DENIED, "%s", sign_failure.text);
+	if (rc != E_OK && pkcs11_sign_failure() != NULL) {
+		rc = err_copy(e, E_DENIED, &sign_failure);
+		sign_failure.text[0] = '\0'; /* so that it is told once */
+	}
 	if (rc == E_OK && (rc = pki_key_spki(&spki, key, e)) == E_OK &&
 	    !pki_issuer_verify(buf_span(&spki), text, buf_span(&sig)))
 		rc = err_set(e, E_CONFLICT,

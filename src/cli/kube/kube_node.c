@@ -26,13 +26,10 @@ static const char *value_or(
 
 void kube_node_hint(const struct kube_node *k, struct err *e)
 {
-	char text[sizeof(e->text)];
-
-	snprintf(text, sizeof(text), "%s", e->text);
-	err_set(e, e->code,
-	    "%s; kubectl --context %s -n %s logs %s-0 shows what the node "
+	err_append(e, 0,
+	    "; kubectl --context %s -n %s logs %s-0 shows what the node "
 	    "is waiting for",
-	    text, SHELL_WORD(k->kubectl.context), k->kubectl.ns, k->release);
+	    SHELL_WORD(k->kubectl.context), k->kubectl.ns, k->release);
 }
 
 enum code kube_node_ready(const struct kube_node *k, bool *ready, struct err *e)

@@ -101,7 +101,7 @@ static void end(struct following *f, enum code rc, const struct err *why)
 		    "events keep their IDs",
 		    why->text, f->told_by);
 	else
-		err_set(&f->end, rc, "%s", why->text);
+		err_copy(&f->end, rc, why);
 }
 
 static void judge(struct source *from, enum code rc, const struct err *why)
@@ -402,7 +402,7 @@ static enum code follow(struct following *f, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	if (f->end.code != E_OK)
-		return err_set(e, f->end.code, "%s", f->end.text);
+		return err_copy(e, f->end.code, &f->end);
 	return f->reached
 		   ? E_OK
 		   : err_set(e, E_NOTFOUND,

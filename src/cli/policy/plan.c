@@ -29,10 +29,8 @@ static void adopt_keys(const struct ca_view *v, struct ca_cluster *c)
 static enum code refuse(
     const char *path, size_t line, enum code rc, struct err *e)
 {
-	char *offer = strstr(e->text, "; --force");
-
-	if (offer != NULL)
-		*offer = '\0';
+	if (err_is(e, ERR_OFFERS_FORCE))
+		err_drop_tail(e);
 	return err_wrap(e, rc, "%s:%zu", path, line);
 }
 

@@ -162,8 +162,7 @@ static enum code open_root_key(struct restoring *w, struct err *e)
 	    "five years of issuers for cluster %.63s, and a new root CRL%s",
 	    w->cluster, w->yes ? "" : " (dry run: they are discarded)");
 	rc = root_key_open_alone(l->a, l->s, what, &w->root_key, e);
-	if (rc == E_NOTFOUND && !w->yes &&
-	    strstr(e->text, PASSPHRASE_NO_TERMINAL) != NULL) {
+	if (rc == E_NOTFOUND && !w->yes && err_is(e, ERR_NO_TERMINAL)) {
 		output_error(l->a->err,
 		    "warning: this dry run has no passphrase, so it did not "
 		    "check the root key; the restore needs a terminal or "

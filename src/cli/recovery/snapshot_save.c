@@ -159,7 +159,7 @@ static enum code fetch_more(struct saving *w, struct err *e)
 		if (rc != E_OK || w->log.index != had)
 			return rc;
 	}
-	return err_set(e, E_UNAVAILABLE,
+	return err_set_kind(e, E_UNAVAILABLE, ERR_OFFERS_SERVER,
 	    "%s has the log only up to entry %llu: try another node (--server)",
 	    server, (unsigned long long)had);
 }

@@ -404,16 +404,15 @@ static void suggest_own_anchor(
 /* A node outside Kubernetes may get a mesh later, so init cannot tell. */
 static void suggest_protocols_only(const struct corporate *c, struct err *e)
 {
-	static const char way[] =
-	    ". Without a mesh, add --set kubernetes.protocols_only=true";
 	struct corporate plain = {.offer = c->offer};
-	struct err why = {0}, refusal = *e;
+	struct err why = {0};
 	struct buf ignored = {0};
 
 	plain.offer.without_istio = true;
-	if (strlen(refusal.text) + sizeof(way) <= sizeof(e->text) &&
-	    chain_check(&plain.offer, &plain.path, &ignored, &why) == E_OK)
-		err_set(e, refusal.code, "%s%s", refusal.text, way);
+	if (chain_check(&plain.offer, &plain.path, &ignored, &why) == E_OK)
+		err_append(e, 0,
+		    ". Without a mesh, add --set "
+		    "kubernetes.protocols_only=true");
 	buf_free(&ignored);
 }
 

@@ -232,7 +232,7 @@ static enum code check_polled(const struct rotation_gate *g, struct err *e)
 		return rc;
 	time_text_from(when, ms / 1000 + 1, clock_unix_ms() / 1000);
 	if (!g->force)
-		return err_set(e, E_CONFLICT,
+		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 		    "trust domains that poll the bundle endpoint may not have "
 		    "the new root yet; run this command again %s (--force may "
 		    "cut them off)",
@@ -263,7 +263,7 @@ static enum code check_replaced(const struct rotation_gate *g,
 	if (rc != E_OK || now_ms >= due_ms)
 		return rc;
 	time_text_from(when, due_ms / 1000 + 1, now_ms / 1000);
-	return err_set(e, E_CONFLICT,
+	return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 	    "certificates of the replaced issuer %.*s verify only under the "
 	    "previous root; the last one expires %s. Run this command again "
 	    "then (--force cuts those workloads off)",

@@ -50,30 +50,29 @@ static size_t name_missing(const json_t *members, struct buf *names)
 	return n;
 }
 
-static void add_hint(struct err *e, const char *hint)
+/* Does the reason of any server have these words of OpenSSL's? */
+static bool openssl_said(const struct err *e, const char *words)
 {
-	size_t len = strlen(e->text);
-
-	if (len + strlen(hint) < sizeof(e->text))
-		memcpy(e->text + len, hint, strlen(hint) + 1);
+	return strstr(e->text, words) != NULL;
 }
 
 static bool lacks_root(const struct session *s, const struct err *e)
 {
-	return s->key != NULL &&
-	       strstr(e->text, "no server could answer") != NULL &&
-	       strstr(e->text, "unable to get local issuer") != NULL;
+	return s->key != NULL && err_is(e, ERR_NO_SERVER) &&
+	       openssl_said(e, "unable to get local issuer");
 }
 
 void session_suggest_root(const struct session *s, struct err *e)
 {
 	if (lacks_root(s, e))
-		add_hint(e, "; after a root rotation, copy root.pem from "
-			    "another operator");
-	else if (strstr(e->text, "IP address mismatch") != NULL ||
-		 strstr(e->text, "hostname mismatch") != NULL)
-		add_hint(e, "; if the node has moved there, run quorate member "
-			    "set-address");
+		err_append(e, 0,
+		    "; after a root rotation, copy root.pem from another "
+		    "operator");
+	else if (openssl_said(e, "IP address mismatch") ||
+		 openssl_said(e, "hostname mismatch"))
+		err_append(e, 0,
+		    "; if the node has moved there, run quorate member "
+		    "set-address");
 }
 
 /* A directory that is rarely used does not know the nodes that joined since. */
@@ -81,8 +80,9 @@ static enum code suggest_server(
     const struct session *s, enum code rc, struct err *e)
 {
 	if (e != NULL && rc == E_UNAVAILABLE && s->listed &&
-	    strstr(e->text, "--server") == NULL && !lacks_root(s, e))
-		add_hint(e, "; to try another node, add --server HOST");
+	    !err_is(e, ERR_OFFERS_SERVER) && !lacks_root(s, e))
+		err_append(e, ERR_OFFERS_SERVER,
+		    "; to try another node, add --server HOST");
 	return rc;
 }
 

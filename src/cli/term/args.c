@@ -2,11 +2,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shown.h"
 #include "base/values.h"
 #include "cli/cli.h"
 #include "cli/term/near.h"
-
-#define USAGE_MARK "usage: "
 
 /* Taken by every command. */
 const struct cli_option cli_globals[] = {
@@ -26,13 +25,13 @@ const struct cli_option cli_globals[] = {
 
 enum code cli_usage(struct err *e, const char *fmt, ...)
 {
-	char text[300];
+	char text[ERR_TEXT_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
+	text_vfit(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	return err_set(e, E_INVAL, USAGE_MARK "%s", text);
+	return err_set_kind(e, E_INVAL, ERR_USAGE, "%s", text);
 }
 
 const struct cli_option *cli_option_from(const struct cli_option *row)

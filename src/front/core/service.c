@@ -28,7 +28,7 @@ void service_closing(struct http_exchange *h)
 
 /* ---- The answer ---- */
 
-/* {"error": code, "why": text} */
+/* {"error": code, "why": text}, and the "kind" that a client decides by. */
 static void write_error(struct exchange *x)
 {
 	const char *why = http_error_text(x->rc, &x->err);
@@ -43,6 +43,8 @@ static void write_error(struct exchange *x)
 	o = json_object();
 	json_set(o, "error", json_string(code_name(x->rc)));
 	json_set(o, "why", json_span(span_str(why)));
+	if (err_is(&x->err, ERR_UNKNOWN_OPERATOR))
+		json_set(o, "kind", json_string("unknown-operator"));
 	if (json_finish(x, o, &ignored) != E_OK)
 		buf_clear(&x->out);
 }

@@ -219,7 +219,8 @@ enum code egress_refused(const struct egress *p, int status, struct err *e)
 		advice = ": it needs authentication; add USER:PASSWORD@ to its "
 			 "URL";
 	else if (status == 407)
-		return err_set(e, E_UNAVAILABLE, EGRESS_BAD_PASSWORD);
+		return err_set_kind(
+		    e, E_UNAVAILABLE, ERR_PROXY_PASSWORD, EGRESS_BAD_PASSWORD);
 	else if (status == 403)
 		advice = ": it must allow this host and port";
 	else if (status >= 502 && status <= 504)

@@ -73,10 +73,10 @@ static void on_direct(void *arg, int fd)
 
 /* The proxy's other addresses would refuse the same password. */
 static void reject_proxied(
-    struct outbound *r, const char *step, const char *why)
+    struct outbound *r, const char *step, const struct err *why)
 {
-	if (strcmp(why, EGRESS_BAD_PASSWORD) != 0) {
-		dialer_next(r->proxied.dialer, step, why);
+	if (!err_is(why, ERR_PROXY_PASSWORD)) {
+		dialer_next(r->proxied.dialer, step, why->text);
 		return;
 	}
 	lockout_note(&r->proxy, r->host, clock_mono_ms());
@@ -93,7 +93,7 @@ static void on_tunnel(void *arg, int fd, const struct err *why)
 		return;
 	}
 	r->tunnel_expired |= why->code == E_TIMEOUT;
-	reject_proxied(r, "tunnel", why->text);
+	reject_proxied(r, "tunnel", why);
 	close_tunnel(r);
 }
 
@@ -209,12 +209,12 @@ void outbound_close(struct outbound *r)
 	free(r);
 }
 
-void outbound_next(struct outbound *r, const char *step, const char *why)
+void outbound_next(struct outbound *r, const char *step, const struct err *why)
 {
 	char inside[160];
 
 	if (r->last == &r->direct) {
-		dialer_next(r->direct.dialer, step, why);
+		dialer_next(r->direct.dialer, step, why->text);
 		return;
 	}
 	snprintf(inside, sizeof(inside), "%.30s with %.100s in the tunnel",
@@ -265,11 +265,12 @@ enum code outbound_fault(const struct outbound *r, struct err *e)
 	} else {
 		return direct != NULL ? race_fault(direct, e) : err_nomem(e);
 	}
-	if (direct == NULL)
-		return err_set(e, E_UNAVAILABLE, "%s", first.text);
-	race_fault(direct, &second);
-	return err_set(e, E_UNAVAILABLE, "%.260s" OUTBOUND_DIRECTLY "%s",
-	    first.text, second.text);
+	if (direct != NULL) {
+		race_fault(direct, &second);
+		err_append(
+		    &first, ERR_BOTH_ROUTES, "; directly: %s", second.text);
+	}
+	return err_copy(e, E_UNAVAILABLE, &first);
 }
 
 static bool has_expired(const struct way *w)

@@ -7,9 +7,6 @@
 #include "http/client/dialer.h"
 #include "http/client/egress.h"
 
-/* In outbound_fault, between the faults of the two ways. */
-#define OUTBOUND_DIRECTLY "; directly: "
-
 /* Everything is copied. */
 struct outbound_config {
 	struct dialer_config dialer; /* to the server, by its host */
@@ -27,7 +24,7 @@ enum code outbound_open(struct outbound **out, const struct outbound_config *c,
     struct err *e) MUST_CHECK;
 void outbound_close(struct outbound *r); /* NULL is fine */
 /* The last socket failed in that step: go on with what is left. */
-void outbound_next(struct outbound *r, const char *step, const char *why);
+void outbound_next(struct outbound *r, const char *step, const struct err *why);
 /* A request may have arrived, so outbound_next must not take the other way, nor
  * another address of the proxy. */
 void outbound_commit(struct outbound *r);

@@ -222,13 +222,12 @@ static void explain(
 	ca_text(ca, p->ca);
 	oid_text(oid, p->oid);
 	if (r->reach[v] == LIMIT)
-		err_set(e, E_INVAL,
-		    "%s, because the %s of \"%s\" %s%s; ask for one %s",
-		    verifiers[v].limit, what, ca, r->flaw, oid, r->wanted);
+		err_set(e, E_INVAL, "%s, because the %s of \"%s\" %s%s",
+		    verifiers[v].limit, what, ca, r->flaw, oid);
 	else
-		err_set(e, E_INVAL,
-		    "the %s of \"%s\" %s%s, which %s rejects; ask for one %s",
-		    what, ca, r->flaw, oid, verifiers[v].name, r->wanted);
+		err_set(e, E_INVAL, "the %s of \"%s\" %s%s, which %s rejects",
+		    what, ca, r->flaw, oid, verifiers[v].name);
+	err_append(e, 0, "; ask for one %s", r->wanted);
 }
 
 static void judge_part(void *arg, const struct part *p)
@@ -306,9 +305,11 @@ void verifiers_judge(
 		parts_of_cert(&cas[i], judge_part, &j);
 	for (size_t i = 1; ok && i < chain->n; i++)
 		ok = cas[i].crl.len == 0 || judge_crl(&j, &cas[i]);
-	for (enum verifier v = 0; !ok && v < VERIFIERS; v++)
+	for (enum verifier v = 0; !ok && v < VERIFIERS; v++) {
 		err_set(&out->rejects[v], E_INVAL,
 		    "a certificate or CRL of the chain is malformed or too "
-		    "large; ask for one " CONFORMING);
+		    "large");
+		err_append(&out->rejects[v], 0, "; ask for one " CONFORMING);
+	}
 	(void)openssl_done(E_OK);
 }

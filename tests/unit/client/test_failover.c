@@ -290,12 +290,34 @@ TEST(an_unknown_operator_is_refused_only_if_no_other_node_answers)
 	end(&s);
 }
 
+TEST(the_kind_of_a_refusal_decides_whether_the_next_node_is_asked)
+{
+	static const char reworded[] =
+	    "{\"error\":\"denied\",\"kind\":\"unknown-operator\","
+	    "\"why\":\"who are you?\"}";
+	static const char other[] =
+	    "{\"error\":\"denied\",\"kind\":\"other\",\"why\":\"the client "
+	    "certificate's key does not belong to an operator\"}";
+	struct setup s =
+	    begin(FAKE_ANSWERS, 403, reworded, FAKE_ANSWERS, OK_ANSWER);
+	struct client_answer a;
+
+	MUST(get(&s, &a, &err));
+	client_answer_free(&a);
+	end(&s);
+	s = begin(FAKE_ANSWERS, 403, other, FAKE_ANSWERS, OK_ANSWER);
+	REFUSED(get(&s, &a, &err), E_DENIED, "does not belong to an operator");
+	assert_int_equal(fake_asked(s.b), 0);
+	end(&s);
+}
+
 TEST(if_nobody_answers_each_reason_is_given)
 {
 	struct setup s = begin(FAKE_REFUSES, NO_ANSWER, FAKE_SILENT, NO_ANSWER);
 	struct client_answer a;
 
 	REFUSED(get(&s, &a, &err), E_UNAVAILABLE, "no server could answer: ");
+	assert_true(err_is(&err, ERR_NO_SERVER));
 	assert_non_null(strstr(err.text, fake_name(s.a)));
 	assert_non_null(strstr(err.text, fake_name(s.b)));
 	assert_non_null(strstr(err.text, "TLS handshake with 127."));
