@@ -252,9 +252,13 @@ struct front_status {
 	size_t crls_n;
 	struct front_ends ends;
 	struct front_endpoint endpoints[FRONT_PROFILES];
-	char alarms[64][320];
+	char alarms[64][ERR_TEXT_MAX];
 	const struct alarm_advice *advice[64]; /* for each of those */
+	/* How much of each message another node would give too.  0: the alarm
+	 * is about this node itself. */
+	size_t merge_key_len[64];
 	size_t alarms_n;
+	bool issuing_alarm; /* one of them says why this node does not issue */
 	struct history history;
 	char crl_warning[400], ztunnel_warning[300]; /* may be empty */
 	struct front_poll polls[CA_ENDPOINTS_MAX]; /* unused ones have no name */

@@ -18,6 +18,7 @@ enum grade { HEALTHY, DEGRADED, CRITICAL, DOWN };
 struct verdict {
 	const struct health_facts *f;
 	json_t *o;
+	struct health_told *told;
 };
 
 PRINTF_LIKE(3, 4)
@@ -69,8 +70,9 @@ static const char *is(size_t n)
 	return n == 1 ? "is" : "are";
 }
 
-/* The length of a message without its advice, which the next step gives. */
-static int cause_len(const char *message)
+/* How much of a node's message the summary quotes: all but its advice, which
+ * the next step gives. */
+static int quote_len(const struct verdict *v, const char *message)
 {
 	const char *link = strstr(message, " (" RUNBOOKS),
 		   *see = strstr(message, ": see ");
@@ -80,6 +82,8 @@ static int cause_len(const char *message)
 		len = (size_t)(link - message);
 	if (see != NULL && (size_t)(see - message) < len)
 		len = (size_t)(see - message);
+	if (message[len] == '\0')
+		v->told->quote = message;
 	return (int)len;
 }
 
@@ -175,6 +179,7 @@ static void judge_offline_idle(const struct verdict *v)
 	judge(v, DOWN, "Not issuing",
 	    "there is no quorum, and node %llu (%s) does not issue offline: %s",
 	    f->id, f->cluster, f->issuing_why);
+	v->told->quote = f->issuing_why;
 	put(v, "title", "%s is offline and is not issuing certificates",
 	    f->cluster);
 	put(v, "text", NO_NEW_PODS " from this node.");
@@ -225,7 +230,7 @@ static void judge_none_issues(const struct verdict *v)
 		judge(v, DOWN, "Not issuing",
 		    "no node is issuing certificates; node %llu (%s) says: "
 		    "%.*s",
-		    v->f->id, v->f->cluster, cause_len(why), why);
+		    v->f->id, v->f->cluster, quote_len(v, why), why);
 	put(v, "title", "No node is issuing certificates");
 	put(v, "text",
 	    v->f->worst.effect == EFFECT_REJECTS
@@ -268,7 +273,7 @@ static void judge_idle(const struct verdict *v)
 		    says, sizeof(says), "; node %llu says: ", f->idle_why_node);
 	judge(v, DEGRADED, "Degraded", "%s %s not issuing certificates%s%.*s",
 	    numbered(&f->idle), is(f->idle.n),
-	    f->idle_why[0] != '\0' ? says : "", cause_len(f->idle_why),
+	    f->idle_why[0] != '\0' ? says : "", quote_len(v, f->idle_why),
 	    f->idle_why);
 	put(v, "title", "%s %s not issuing certificates", names(&f->idle),
 	    is(f->idle.n));
@@ -298,7 +303,7 @@ static void judge_alarms(const struct verdict *v)
 	(void)snprintf(label, sizeof(label), "%zu alarm%s", f->alarms,
 	    f->alarms == 1 ? "" : "s");
 	judge(v, f->worst.effect == EFFECT_REJECTS ? CRITICAL : DEGRADED, label,
-	    "%.*s", cause_len(f->worst.message), f->worst.message);
+	    "%.*s", quote_len(v, f->worst.message), f->worst.message);
 	put(v, "title", "%s need%s attention", label,
 	    f->alarms == 1 ? "s" : "");
 	put(v, "text", "%s", effects[f->worst.effect]);
@@ -572,6 +577,7 @@ static void judge_held(const struct verdict *v)
 	    "proxies still refuse %s%s by a deny rule, although the block is "
 	    "lifted",
 	    who, f->held > 1 ? " and others" : "");
+	v->told->held_rule = true;
 	put(v, "title", "Proxies still refuse %s", who);
 	put(v, "text", "The rule stays%s%s, because %s.",
 	    f->held_until[0] != '\0' ? " at the latest until " : "",
@@ -629,10 +635,10 @@ static void choose(const struct verdict *v)
 		judge_healthy(v);
 }
 
-json_t *health_of(const json_t *status)
+static json_t *verdict_of(const json_t *status, struct health_told *told)
 {
 	struct health_facts f;
-	const struct verdict v = {&f, json_object()};
+	const struct verdict v = {&f, json_object(), told};
 	bool ok = health_facts_read(&f, status);
 
 	if (ok)
@@ -642,6 +648,21 @@ json_t *health_of(const json_t *status)
 		return v.o;
 	json_decref(v.o);
 	return NULL;
+}
+
+json_t *health_of(const json_t *status)
+{
+	struct health_told unused;
+
+	return verdict_of(status, &unused);
+}
+
+struct health_told health_told(const json_t *status)
+{
+	struct health_told told = {.quote = ""};
+
+	json_decref(verdict_of(status, &told));
+	return told;
 }
 
 json_t *health_rule_target(const char *rule)

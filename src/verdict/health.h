@@ -5,12 +5,20 @@
 #define QUORATE_VERDICT_HEALTH_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* The member `health` of GET /v1/status (docs/reference/http-api.md), from the
  * other members.  The status may be of any release.  It may also have
  * `cut_off` and `unrenewed`, which only the command finds out.
  * NULL: out of memory. */
 json_t *health_of(const json_t *status);
+
+/* What the verdict's summary says in full, so that nobody need repeat it. */
+struct health_told {
+	const char *quote; /* a node's message, from the status; "" if none */
+	bool held_rule;    /* the first deny rule that outlasts its block */
+};
+struct health_told health_told(const json_t *status);
 
 /* What a deny rule refuses, as a command takes it: NAMESPACE/ACCOUNT, or
  * "namespace NAMESPACE".  NULL: out of memory. */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/released_text.h"
 #include "base/url.h"
 #include "ca/model/restorable.h"
 #include "cli/session/survey.h"
@@ -49,22 +50,52 @@ static bool ask(struct client *c, size_t server, void *arg)
 
 /* ---- Merging ---- */
 
-/* Several nodes raise one alarm, with details of their own at its end. */
-static bool has_alarm(const json_t *alarms, const char *message)
+/* What alarm i of a node has in common with the same alarm of another node.  It
+ * is empty for an alarm about the node itself. */
+static struct span merge_key(const json_t *status, size_t i)
 {
-	size_t len = strcspn(message, ";");
+	const json_t *key = json_object_get(
+	    json_array_get(json_object_get(status, "advice"), i), "merge_key");
+	const char *message = json_string_value(
+	    json_array_get(json_object_get(status, "alarms"), i));
 
-	for (size_t i = 0; i < json_array_size(alarms); i++) {
-		const char *had = json_string_value(json_array_get(alarms, i));
+	if (key == NULL && message != NULL)
+		return released_alarm_merge_key(message);
+	return span_of(json_string_value(key), json_string_length(key));
+}
 
-		if (had != NULL && strstr(message, "this node") == NULL &&
-		    memmem(had, strlen(had), message, len) != NULL)
+/* The key of a node of 1.3 or earlier may end sooner. */
+static bool is_same_alarm(struct span a, struct span b)
+{
+	size_t len = a.len < b.len ? a.len : b.len;
+
+	return len > 0 && memcmp(a.p, b.p, len) == 0;
+}
+
+static bool has_key(const json_t *keys, struct span key)
+{
+	for (size_t i = 0; i < json_array_size(keys); i++) {
+		const char *had = json_string_value(json_array_get(keys, i));
+
+		if (is_same_alarm(span_str(had), key))
 			return true;
 	}
 	return false;
 }
 
-static void add_alarms(json_t *status, const json_t *other)
+static json_t *merge_keys(const json_t *status)
+{
+	size_t n = json_array_size(json_object_get(status, "alarms"));
+	json_t *keys = json_array();
+
+	for (size_t i = 0; i < n; i++)
+		(void)json_array_append_new(
+		    keys, json_span(merge_key(status, i)));
+	return keys;
+}
+
+/* keys: the merge keys of the alarms that status has so far. */
+static void add_alarms(json_t *status, json_t *keys, const json_t *other)
 {
 	json_t *alarms = json_object_get(status, "alarms"), *one;
 	size_t i;
@@ -75,9 +106,10 @@ static void add_alarms(json_t *status, const json_t *other)
 		    json_array_get(json_object_get(other, "advice"), i);
 		json_t *message;
 
-		if (!json_is_string(one) ||
-		    has_alarm(alarms, json_string_value(one)))
+		if (!json_is_string(one) || has_key(keys, merge_key(other, i)))
 			continue;
+		(void)json_array_append_new(
+		    keys, json_span(merge_key(other, i)));
 		message = json_sprintf("at node %llu (%s), %s",
 		    (unsigned long long)output_number(other, "id"),
 		    output_string(other, "cluster"), json_string_value(one));
@@ -265,6 +297,7 @@ enum code others_add(
 	    .servers_n = list_untried(s, servers),
 	    .ask = ask,
 	    .arg = &r};
+	json_t *keys = merge_keys(status);
 	enum code rc = E_OK;
 	const json_t *m;
 	size_t i;
@@ -279,7 +312,7 @@ enum code others_add(
 	gather_held(status);
 	add_suspension(status, NULL);
 	for (i = 0; i < all.servers_n; i++) {
-		add_alarms(status, r.answers[i]);
+		add_alarms(status, keys, r.answers[i]);
 		add_reason(status, r.answers[i]);
 		add_held(status, r.answers[i]);
 		add_suspension(status, r.answers[i]);
@@ -287,6 +320,7 @@ enum code others_add(
 		add_older_crls(status, r.answers[i]);
 		json_decref(r.answers[i]);
 	}
+	json_decref(keys);
 	json_set(status, "not_asked", silent_members(status, &r));
 	return rc;
 }

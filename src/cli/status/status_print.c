@@ -10,6 +10,7 @@
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "verdict/health.h"
 #include "verdict/health_facts.h"
 #include "json/json.h"
 
@@ -228,14 +229,13 @@ static void print_verdict(FILE *f, const json_t *health)
 static void print_alarms(FILE *f, const json_t *o, bool all)
 {
 	const json_t *alarms = json_object_get(o, "alarms");
-	const char *said =
-	    output_string(json_object_get(o, "health"), "summary");
+	const char *quote = health_told(o).quote;
 	size_t shown = 0;
 
 	for (size_t i = 0; i < json_array_size(alarms); i++) {
 		const char *s = json_string_value(json_array_get(alarms, i));
 
-		if (s == NULL || (!all && strstr(said, s) != NULL))
+		if (s == NULL || (!all && strcmp(s, quote) == 0))
 			continue;
 		(void)fprintf(f, "%s%sALARM%s  ", shown++ == 0 ? "\n" : "",
 		    terminal_ink(f, INK_BAD), terminal_ink(f, INK_NONE));
@@ -292,11 +292,9 @@ static void print_held(FILE *f, const json_t *o)
 {
 	const json_t *rows =
 	    json_object_get(json_object_get(o, "deny_rules"), "held");
-	const char *said =
-	    output_string(json_object_get(o, "health"), "summary");
 
 	if (json_array_size(rows) == 0 ||
-	    (json_array_size(rows) == 1 && strstr(said, "is lifted") != NULL))
+	    (json_array_size(rows) == 1 && health_told(o).held_rule))
 		return;
 	(void)fputc('\n', f);
 	others_print_held(f, rows);

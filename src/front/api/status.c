@@ -196,6 +196,10 @@ static json_t *advice_json(const struct front_status *s)
 
 		json_set(o, "kind", json_string(s->advice[i]->kind));
 		json_set(o, "message", json_span(span_str(s->alarms[i])));
+		json_set(o, "merge_key",
+		    s->merge_key_len[i] == 0 ? json_null()
+					     : json_span(span_of(s->alarms[i],
+						   s->merge_key_len[i])));
 		json_set(o, "action", json_string(s->advice[i]->action));
 		json_set(o, "runbook", json_string(s->advice[i]->runbook));
 		json_array_append_new(list, o);
@@ -378,6 +382,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "issued", json_u64(s->issued));
 	json_set(o, "uptime_s", json_u64(s->uptime_s));
 	json_set(o, "issuing_why", json_span(span_str(s->issuing_why)));
+	json_set(o, "issuing_alarm", json_boolean(s->issuing_alarm));
 	json_set(o, "bundle_endpoints", endpoints_json(s));
 	add_removals(o, s);
 	return lists_json(o, s);

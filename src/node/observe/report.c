@@ -39,6 +39,7 @@
 #include "base/alarms.h"
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "store/summary.h"
 #include "node/observe/shared_alarms.h"
 
@@ -86,20 +87,59 @@ static void fill_removals(const struct node *n, struct front_status *out)
 			add_removed_by(out, n->peers[i].id);
 }
 
+static bool is_full(const struct front_status *s)
+{
+	return s->alarms_n == sizeof(s->alarms) / sizeof(s->alarms[0]);
+}
+
 /* An empty one is none. */
+static void PRINTF_LIKE(4, 0) add_alarm(struct front_status *out,
+    enum alarm_kind kind, bool is_own, const char *fmt, va_list ap)
+{
+	size_t i = out->alarms_n;
+
+	if (is_full(out))
+		return;
+	text_vfit(out->alarms[i], sizeof(out->alarms[i]), fmt, ap);
+	if (out->alarms[i][0] == '\0')
+		return;
+	out->advice[i] = alarm_advice(kind);
+	out->merge_key_len[i] = is_own ? 0 : strlen(out->alarms[i]);
+	out->alarms_n++;
+}
+
+/* If other nodes raise the same one, `quorate status` shows it once. */
 static void PRINTF_LIKE(3, 4)
     alarm(struct front_status *out, enum alarm_kind kind, const char *fmt, ...)
 {
-	const size_t max = sizeof(out->alarms) / sizeof(out->alarms[0]);
 	va_list ap;
 
-	if (out->alarms_n == max)
-		return;
 	va_start(ap, fmt);
-	if (vsnprintf(out->alarms[out->alarms_n], sizeof(out->alarms[0]), fmt,
-		ap) > 0)
-		out->advice[out->alarms_n++] = alarm_advice(kind);
+	add_alarm(out, kind, false, fmt, ap);
 	va_end(ap);
+}
+
+/* One about this node itself, which is shown for each node that raises it. */
+static void PRINTF_LIKE(3, 4) own_alarm(
+    struct front_status *out, enum alarm_kind kind, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	add_alarm(out, kind, true, fmt, ap);
+	va_end(ap);
+}
+
+/* Appends what only this node knows to the alarm that was just raised.  If the
+ * list is full, that alarm may not be in it. */
+static void add_detail(struct front_status *out, const char *detail)
+{
+	char *text = out->alarms[out->alarms_n - 1];
+	size_t len = strlen(text);
+
+	if (!is_full(out))
+		text_fit(
+		    text + len, sizeof(out->alarms[0]) - len, "%s", detail);
 }
 
 static void crl_alarms(const struct node *n, struct front_status *out)
@@ -162,7 +202,12 @@ static void end_alarms(struct front_status *out)
 		if (!out->ends.rows[i].soon)
 			continue;
 		ends_alarm(&out->ends, i, text, sizeof(text));
-		alarm(out, ends_alarm_kind(out->ends.rows[i].kind), "%s", text);
+		if (out->ends.rows[i].kind == END_API_CERT)
+			own_alarm(
+			    out, ALARM_api_certificate_expiry, "%s", text);
+		else
+			alarm(out, ends_alarm_kind(out->ends.rows[i].kind),
+			    "%s", text);
 	}
 }
 
@@ -273,7 +318,7 @@ static void voter_alarms(struct node *n, struct front_status *out)
 			continue;
 		alarm(out, ALARM_voter_unreachable,
 		    "node %llu (%s) is unreachable: %s %s. Start it, "
-		    "or %s %llu)%s%s",
+		    "or %s %llu)%s",
 		    (unsigned long long)m->id, m->cluster, stop,
 		    out->offline.window_s == 0 ? "issuance" : "the log",
 		    n->view != NULL && n->view->policy.key_copies
@@ -284,8 +329,8 @@ static void voter_alarms(struct node *n, struct front_status *out)
 		    m->may_issue_until_ms == 0
 			? ""
 			: ". It may have issued offline: keep its data "
-			  "directory for quorate journal submit",
-		    link_faults(n, m, 1, faults));
+			  "directory for quorate journal submit");
+		add_detail(out, link_faults(n, m, 1, faults));
 	}
 }
 
@@ -324,7 +369,7 @@ static void one_way_alarms(struct node *n, struct front_status *out)
 		if (p == NULL || !m->reachable ||
 		    strcmp(m->state, "voter") != 0 || !peers_one_way(p))
 			continue;
-		alarm(out, ALARM_one_way_link,
+		own_alarm(out, ALARM_one_way_link,
 		    "node %llu (%s) reaches this node, but does not hear it: "
 		    "check the route to %.80s, or if it has moved, run quorate "
 		    "member set-address %llu ADDRESS%s",
@@ -341,14 +386,19 @@ static void removal_alarms(const struct node *n, struct front_status *out)
 	char text[sizeof(out->alarms[0])];
 
 	if (self != NULL && self->removed)
-		alarm(out, ALARM_removed_running,
+		own_alarm(out, ALARM_removed_running,
 		    "this node was removed by an operator: stop it once "
 		    "`quorate member list` no longer shows it as leaving");
 	if (removed_told(n, text, sizeof(text)))
-		alarm(out, kind, "%s", text);
-	for (size_t i = 0; i < n->removed.nodes_n; i++)
-		if (removed_alarm(n, i, text, sizeof(text)))
+		own_alarm(out, kind, "%s", text);
+	for (size_t i = 0; i < n->removed.nodes_n; i++) {
+		if (!removed_alarm(n, i, text, sizeof(text)))
+			continue;
+		if (removed_each_other(&n->removed.nodes[i]))
+			own_alarm(out, kind, "%s", text);
+		else
 			alarm(out, kind, "%s", text);
+	}
 }
 
 static void suspension_alarms(const struct node *n, struct front_status *out)
@@ -365,7 +415,7 @@ static void address_alarms(const struct node *n, struct front_status *out)
 {
 	char text[sizeof(out->alarms[0])];
 
-	alarm(out, ALARM_address, "%s", own_address_alarm(n));
+	own_alarm(out, ALARM_address, "%s", own_address_alarm(n));
 	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n; i++)
 		if (own_address_stranded(
 			n, &n->view->nodes[i], text, sizeof(text)))
@@ -386,7 +436,7 @@ static void istio_alarms(const struct node *n, struct front_status *out)
 	alarm(out, ALARM_deny_rules, "%s", deny_alarm(n));
 	for (size_t i = 0; i < remotes_count(n); i++)
 		if (remotes_alarm(n, i, text, sizeof(text)))
-			alarm(out, ALARM_remote_access, "%s", text);
+			own_alarm(out, ALARM_remote_access, "%s", text);
 }
 
 /* Why this node has stopped serving, if it has. */
@@ -432,13 +482,14 @@ static void quorum_alarms(struct node *n, struct front_status *out)
 	link_faults(n, out->members, out->members_n, faults);
 	for (int i = 0; i < OFFLINE_ALARMS; i++)
 		if (offline_alarm(n, out, i, text, sizeof(text)))
-			alarm(out, kinds[i], "%s%s", text,
+			own_alarm(out, kinds[i], "%s%s", text,
 			    kinds[i] == ALARM_offline ? faults : "");
-	if (!out->quorum && out->offline.since_ms == 0)
+	if (!out->quorum && out->offline.since_ms == 0) {
 		alarm(out, ALARM_no_quorum,
 		    "no leader: a quorum of voters is not reachable, so no "
-		    "certificates are issued (docs/runbooks/no-quorum.md)%s",
-		    faults);
+		    "certificates are issued (docs/runbooks/no-quorum.md)");
+		add_detail(out, faults);
+	}
 	for (size_t i = 0; out->quorum && i < n->peers_n; i++)
 		if (n->peers[i].stalled != NULL)
 			alarm(out, ALARM_no_quorum,
@@ -459,7 +510,7 @@ static void head_alarms(struct node *n, struct front_status *out)
 		const struct peer *p = peers_find(n, st.conf.voters[i]);
 
 		if (p != NULL && p->differs && peers_is_heard(n, p->id))
-			alarm(out, ALARM_heads_differ,
+			own_alarm(out, ALARM_heads_differ,
 			    "node %llu signs other tree heads than this node: "
 			    "no command is confirmed, and both stop issuing "
 			    "within an hour",
@@ -472,14 +523,25 @@ static const char *space_fault(const struct node *n)
 	return n->space.low ? node_space_fault(n) : snapshot_in_space_fault(n);
 }
 
+/* The faults that both stop this node's issuer and raise an alarm. */
+static bool has_issuing_alarm(
+    const struct node *n, const struct front_status *s)
+{
+	const struct ca_node *self = node_self(n);
+
+	return n->diverged.why[0] != '\0' || (self != NULL && self->removed) ||
+	       own_clock_fault(n)[0] != '\0' || n->offline.lost[0] != '\0' ||
+	       n->space.low || n->hsm.failed || s->offline.since_ms != 0;
+}
+
 static void fill_alarms(struct node *n, struct front_status *out)
 {
 	const char *no_space = space_fault(n);
-	char text[320];
+	char text[sizeof(out->alarms[0])];
 
-	alarm(out, stopped_kind(n), "%s", n->diverged.why);
+	own_alarm(out, stopped_kind(n), "%s", n->diverged.why);
 	if (old_copy_alarm(n, text, sizeof(text)))
-		alarm(out, ALARM_old_copy, "%s", text);
+		own_alarm(out, ALARM_old_copy, "%s", text);
 	if (fork_led(n, text, sizeof(text)))
 		alarm(out, ALARM_false_leader, "%s", text);
 	for (size_t i = 0; oversight_alarm(n->view, i, text, sizeof(text)); i++)
@@ -488,19 +550,19 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	removal_alarms(n, out);
 	address_alarms(n, out);
 	alarm(out, ALARM_leader_leaving, "%s", n->alarm_members);
-	alarm(out, ALARM_clock, "%s", n->alarm_clocks);
-	alarm(out, ALARM_clock, "%s", own_clock_fault(n));
+	own_alarm(out, ALARM_clock, "%s", n->alarm_clocks);
+	own_alarm(out, ALARM_clock, "%s", own_clock_fault(n));
 	for (size_t i = 0; i < n->peers_n; i++)
 		if (level_alarm(n, &n->peers[i], text, sizeof(text)))
 			alarm(out, ALARM_feature_level, "%s", text);
 	shun_alarms(n, out);
 	suspension_alarms(n, out);
 	if (n->hsm.failed)
-		alarm(out, ALARM_hsm, "%s", n->hsm.why);
+		own_alarm(out, ALARM_hsm, "%s", n->hsm.why);
 	if (no_space != NULL)
-		alarm(out, ALARM_disk_full, "%s", no_space);
+		own_alarm(out, ALARM_disk_full, "%s", no_space);
 	if (n->repair.ask != 0) {
-		alarm(out, ALARM_log_damaged,
+		own_alarm(out, ALARM_log_damaged,
 		    "this node's log was damaged: it does not vote until it "
 		    "has fetched the lost entries from its peers "
 		    "(docs/runbooks/corruption.md); found: %.90s",
@@ -529,6 +591,8 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	outside_alarms(n, out);
 	quorum_alarms(n, out);
 	istio_alarms(n, out);
+	out->issuing_alarm =
+	    out->issuing_why[0] != '\0' && has_issuing_alarm(n, out);
 }
 
 void report_fill(struct node *n, struct front_status *out)

@@ -57,8 +57,7 @@ const idleNodes = s => nodesOf(s).filter(m => m.reachable && !m.witness && !m.sh
  * @returns {Advice[]}
  */
 export function adviceOf(s) {
-  const unexplained = idleNodes(s).filter(m =>
-    s.quorum && !(m.self && s.advice.some(({ message }) => message.includes(s.issuing_why))));
+  const unexplained = idleNodes(s).filter(m => s.quorum && !(m.self && s.issuing_alarm));
   return [...s.advice, ...unexplained.map(m => ({
     kind: 'not_issuing',
     message: `${nodeName(s, m)} is not issuing certificates${m.self ? `: ${s.issuing_why}` : ''}`,

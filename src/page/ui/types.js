@@ -23,7 +23,7 @@
  *   error: string }} Federated
  * @typedef {{ trust_domain: string, cluster: string, id: number, version: string,
  *   level: number | null, quorum: boolean, applied: number, signed_index: number,
- *   issuing_why: string, split_brain: boolean, removed_by: number[], offline: Offline,
+ *   issuing_why: string, issuing_alarm: boolean, split_brain: boolean, removed_by: number[], offline: Offline,
  *   members: Member[], health: Health, advice: Advice[], crls: Crl[], ends: Expiry[], federation: Federated[],
  *   suspended: { node: number, issuers: string[] }[] }} Status
  */

@@ -70,7 +70,7 @@ gives '.created and .issuer == "nodes.shared" and .holders == [1, 2]' issuer sha
 
 gives "$(fields trust_domain cluster version id leader term commit applied \
 	role quorum confined head issued uptime_s issuing_why members clients \
-	ends alarms)" status
+	ends alarms issuing_alarm)" status
 gives "$(fields index tree_size root state_digest time signed)" head
 gives 'length == 2' head --all --server "$(servers east,west)"
 gives "length == 2 and (.[0] | $(fields id cluster state leader reachable \

@@ -176,6 +176,28 @@ TEST(the_worst_trouble_decides_the_state_the_cause_and_the_next_step)
 	}
 }
 
+static struct health_told told_of(json_t **status, const char *message)
+{
+	*status = status_of(0);
+	json_object_set_new(*status, "alarms", json_pack("[s]", message));
+	return health_told(*status);
+}
+
+TEST(the_verdict_knows_which_alarm_it_has_quoted_in_full)
+{
+	json_t *status;
+
+	assert_string_equal(
+	    told_of(&status, "a block is lifted").quote, "a block is lifted");
+	assert_false(health_told(status).held_rule);
+	json_decref(status);
+	assert_string_equal(told_of(&status, "it is old; renew it").quote, "");
+	json_object_set_new(status, "deny_rules",
+	    json_pack("{s:[{s:s}]}", "held", "rule", "r"));
+	assert_true(health_told(status).held_rule);
+	json_decref(status);
+}
+
 /* Gives a value somewhere in o another type. */
 static void spoil(json_t *o, unsigned *seed)
 {
