@@ -62,12 +62,12 @@ bool text_vfit(char *out, size_t size, const char *fmt, va_list ap)
 
 	va_copy(again, ap);
 	fits = (size_t)vsnprintf(out, size, fmt, ap) < size;
-	if (!fits && vasprintf(&whole, fmt, again) >= 0) {
+	if (!fits && size > sizeof(TEXT_GAP) &&
+	    vasprintf(&whole, fmt, again) >= 0) {
 		leave_gap(out, size, whole);
 		free(whole);
-	} else if (!fits) { /* without memory, only the start is known */
-		memcpy(out + head_len(out, size - sizeof(TEXT_GAP)), TEXT_GAP,
-		    sizeof(TEXT_GAP));
+	} else if (!fits && size > 3) { /* only the start can be given */
+		memcpy(out + size - sizeof("..."), "...", sizeof("..."));
 	}
 	va_end(again);
 	return fits;

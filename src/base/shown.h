@@ -19,7 +19,7 @@ const char *text_shown(char out[TEXT_SHOWN_MAX], struct span s);
 /* As snprintf, for a message.  One that does not fit loses its middle, because
  * it begins with the fault and ends with the next step.  Words are left out
  * whole, so that no part of a URL or name passes for all of it; only a first
- * word may be cut.  `size` is at least 16.  False: it did not fit. */
+ * word may be cut.  False: it did not fit. */
 bool text_fit(char *out, size_t size, const char *fmt, ...) PRINTF_LIKE(3, 4);
 bool text_vfit(char *out, size_t size, const char *fmt, va_list ap)
     PRINTF_LIKE(3, 0);

@@ -56,6 +56,8 @@ TEST(a_message_that_does_not_fit_shows_the_gap_and_keeps_words_whole)
 		assert_int_equal(whole, rows[i].fitted == NULL);
 		assert_string_equal(out, whole ? rows[i].text : rows[i].fitted);
 	}
+	assert_false(text_fit(out, 8, "no room for a gap"));
+	assert_string_equal(out, "no r...");
 }
 
 TEST(an_error_keeps_the_longest_url_and_always_its_next_step)
