@@ -40,7 +40,7 @@ enum code network_parse(struct network *out, const char *text, struct err *e)
 	if (out->family != 0 && *end == '\0')
 		return E_OK;
 	return err_set(e, E_INVAL,
-	    "\"%.60s\" is not an IP address or network; expected, for "
+	    "\"%s\" is not an IP address or network; expected, for "
 	    "example, 10.0.0.7 or 10.0.0.0/8",
 	    text);
 }

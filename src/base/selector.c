@@ -139,7 +139,7 @@ enum code selector_check(const char *text, struct err *e)
 	if (s.expected == NULL)
 		return E_OK;
 	return err_set(e, E_INVAL,
-	    "\"%.60s\" is not a label selector: expected %s at character %zu",
+	    "\"%s\" is not a label selector: expected %s at character %zu",
 	    text, s.expected, (size_t)(s.at - text) + 1);
 }
 

@@ -96,7 +96,7 @@ enum code when_since(struct span text, uint64_t now_ms, uint64_t *out_ms,
 	return err_set(e, E_INVAL,
 	    "\"%.*s\" is not a time, or no such day exists; write, for "
 	    "example, 2h, 7d, yesterday, 2026-01-31 or 2026-01-31T08:00 (UTC)",
-	    SPAN_ARG(span_of(s.p, s.len < 40 ? s.len : 40)));
+	    SPAN_ARG(s));
 }
 
 /* "Until March 31" would otherwise lose that day, and nobody would notice. */

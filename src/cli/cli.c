@@ -114,7 +114,7 @@ static enum code no_family(const char *name, struct err *e)
 		return cli_usage(e, "quorate version prints this command's "
 				    "version, and takes no options");
 	return cli_usage(
-	    e, "unknown command \"%.40s\"%s", name, guess_command(name, hint));
+	    e, "unknown command \"%s\"%s", name, guess_command(name, hint));
 }
 
 static enum code no_verb(
@@ -122,7 +122,7 @@ static enum code no_verb(
 {
 	char hint[NEAR_SIZE];
 
-	return cli_usage(e, "unknown command \"%s %.40s\"%s", c->family, verb,
+	return cli_usage(e, "unknown command \"%s %s\"%s", c->family, verb,
 	    guess_verb(c, verb, hint));
 }
 

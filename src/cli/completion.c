@@ -184,7 +184,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	       strcmp(shells[i].name, name) != 0)
 		i++;
 	if (rc == E_OK && i == sizeof(shells) / sizeof(shells[0]))
-		return cli_usage(e, "%.20s: expected bash, zsh or fish", name);
+		return cli_usage(e, "%s: expected bash, zsh or fish", name);
 	if (rc != E_OK || a->form != FORM_JSON) {
 		if (rc == E_OK)
 			shells[i].print(a->out);

@@ -38,7 +38,7 @@ static enum code server_parse(struct server *s, const char *text, struct err *e)
 	    strcspn(host, " /?#@\t\r\n\"") < strlen(host) ||
 	    (memchr(text, ':', len) != NULL && text[0] != '['))
 		return err_set(e, E_INVAL,
-		    "\"%.100s\" is not a server; expected HOST:PORT (an IPv6 "
+		    "\"%s\" is not a server; expected HOST:PORT (an IPv6 "
 		    "address in brackets)",
 		    text);
 	snprintf(s->name, sizeof(s->name), "%s", text);

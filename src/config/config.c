@@ -208,7 +208,7 @@ enum code config_set_value(
 	}
 	if (ok)
 		return E_OK;
-	return err_set(e, E_INVAL, "%s is \"%.40s\", expected %s",
+	return err_set(e, E_INVAL, "%s is \"%s\", expected %s",
 	    config_full_name(k, name), s, config_expect(k, want));
 }
 
@@ -229,7 +229,7 @@ enum code config_set(
 
 	if (k == NULL)
 		return err_set(e, E_INVAL,
-		    "unknown key \"%.60s\"; `quorated --help` lists the keys",
+		    "unknown key \"%s\"; `quorated --help` lists the keys",
 		    name);
 	return config_set_value(c, k, value, e);
 }
@@ -331,7 +331,7 @@ static enum code addresses_fit(const struct config *c, struct err *e)
 		strtol(colon + 1, NULL, 10) < 1 ||
 		strtol(colon + 1, NULL, 10) > 65534))
 		return err_set(e, E_INVAL,
-		    "mesh_address is \"%.100s\", expected HOST:PORT",
+		    "mesh_address is \"%s\", expected HOST:PORT",
 		    c->mesh_address);
 	return E_OK;
 }
@@ -384,7 +384,7 @@ static enum code doors_known(const struct config *c, struct err *e)
 	for (size_t i = 0; i < c->doors_shut.n; i++)
 		if (words_bit(door_words, span_str(c->doors_shut.v[i])) == 0)
 			return err_set(e, E_INVAL,
-			    "doors.shut: \"%.40s\" is not one of %s",
+			    "doors.shut: \"%s\" is not one of %s",
 			    c->doors_shut.v[i],
 			    words_text(door_words, UINT32_MAX, all));
 	return E_OK;
@@ -471,7 +471,7 @@ static enum code namespaces_fit(const struct config *c, struct err *e)
 	for (size_t i = 0; i < excluded->n; i++)
 		if (!is_namespace_pattern(excluded->v[i]))
 			return err_set(e, E_INVAL,
-			    "kubernetes.exclude_namespaces has \"%.70s\", "
+			    "kubernetes.exclude_namespaces has \"%s\", "
 			    "expected a namespace name, or a prefix such as "
 			    "gke-*",
 			    excluded->v[i]);
@@ -501,7 +501,7 @@ static enum code remote_agents_fit(const struct config *c, struct err *e)
 			clusters->n ||
 		    !account_parse(rest, &id))
 			return err_set(e, E_INVAL,
-			    "kubernetes.remote_node_agents has \"%.100s\", "
+			    "kubernetes.remote_node_agents has \"%s\", "
 			    "expected CLUSTER/NAMESPACE/ACCOUNT with a cluster "
 			    "of kubernetes.remote_clusters",
 			    agents->v[i]);
@@ -519,7 +519,7 @@ static enum code remotes_fit(const struct config *c, struct err *e)
 		if (!name_is_label(name) || span_eq_str(name, c->cluster) ||
 		    row_of(clusters, name) != i)
 			return err_set(e, E_INVAL,
-			    "kubernetes.remote_clusters has \"%.70s\", "
+			    "kubernetes.remote_clusters has \"%s\", "
 			    "expected "
 			    "the names of other clusters, each of them once",
 			    clusters->v[i]);
@@ -552,7 +552,7 @@ static enum code federation_fits(const struct config *c, struct err *e)
 	if (host.len > 0 && !name_is_host(host) &&
 	    address_octets(host, octets).len == 0)
 		return err_set(e, E_INVAL,
-		    "federation.host is \"%.100s\", expected a lower-case host "
+		    "federation.host is \"%s\", expected a lower-case host "
 		    "name or an IP address, without a scheme or port",
 		    c->federation_host);
 	return E_OK;
@@ -574,7 +574,7 @@ static enum code deny_policies_fit(const struct config *c, struct err *e)
 		    (!(serves && span_eq_str(cluster, c->cluster)) &&
 			row_of(remotes, cluster) == remotes->n))
 			return err_set(e, E_INVAL,
-			    "kubernetes.deny_policies has \"%.100s\", expected "
+			    "kubernetes.deny_policies has \"%s\", expected "
 			    "CLUSTER/NAMESPACE/NAME with a cluster that this "
 			    "node serves through kubernetes.server or "
 			    "kubernetes.remote_clusters",
@@ -668,7 +668,7 @@ enum code config_make(struct config *c, const char *trust_domain,
 
 		if (eq == NULL || eq - set[i] >= (int)sizeof(name)) {
 			rc = err_set(
-			    e, E_INVAL, "\"%.60s\" is not KEY=VALUE", set[i]);
+			    e, E_INVAL, "\"%s\" is not KEY=VALUE", set[i]);
 			break;
 		}
 		snprintf(

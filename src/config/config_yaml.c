@@ -97,7 +97,7 @@ static enum code read_keys(struct reading *r, const char *section,
 		r->tree.line = p->line;
 		if (k == NULL)
 			rc = err_set(e, E_INVAL,
-			    "unknown key \"%s%s%.60s\"; `quorated --help` "
+			    "unknown key \"%s%s%s\"; `quorated --help` "
 			    "lists "
 			    "the keys",
 			    section, section[0] != '\0' ? "." : "", p->key);
@@ -131,7 +131,7 @@ static enum code read_text(
 			       "--help` lists the keys");
 	}
 	if (rc != E_OK)
-		rc = err_wrap(e, rc, "%.200s:%zu", name, r.tree.line);
+		rc = err_wrap(e, rc, "%s:%zu", name, r.tree.line);
 	yaml_tree_free(&r.tree);
 	return rc;
 }

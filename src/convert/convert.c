@@ -34,7 +34,7 @@ static enum code resolve(char out[PATH_MAX], const char *path, struct err *e)
 		return rc;
 	return snprintf(out, PATH_MAX, "%s%s/", real, basename(name)) < PATH_MAX
 		   ? E_OK
-		   : err_set(e, E_INVAL, "path is too long: %.100s", path);
+		   : err_set(e, E_INVAL, "path is too long: %.100s...", path);
 }
 
 static enum code check_outside(const struct cli_args *a, const char *inner,

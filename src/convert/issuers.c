@@ -85,7 +85,7 @@ static enum code mark_asked(struct conversion *c, struct err *e)
 		}
 		if (!found)
 			return err_set(e, E_INVAL,
-			    "--revoke-issuer %.64s: no old issuer has that "
+			    "--revoke-issuer %s: no old issuer has that "
 			    "name "
 			    "or key id",
 			    name);

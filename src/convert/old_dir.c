@@ -32,7 +32,7 @@ enum code old_dir_damaged(
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	return err_set(e, E_CORRUPT,
-	    "%s is damaged: %.200s. Convert another node's directory, or a "
+	    "%s is damaged: %s. Convert another node's directory, or a "
 	    "backup",
 	    d->path, text);
 }

@@ -30,7 +30,7 @@ static enum code trim(char out[PATH_MAX], const char *dir, struct err *e)
 	(void)snprintf(out, PATH_MAX, "%.*s", (int)len, dir);
 	return len < PATH_MAX - 100
 		   ? E_OK
-		   : err_set(e, E_INVAL, "path is too long: %.100s", dir);
+		   : err_set(e, E_INVAL, "path is too long: %.100s...", dir);
 }
 
 /* Is dir, which is trimmed, a directory that rename() cannot replace? */

@@ -98,7 +98,7 @@ static enum code take_pods(
 	    more[0] != '\0')
 		return E_OK;
 	return err_set(e, E_NOTFOUND,
-	    "no pod there has the service account %s/%.63s; correct "
+	    "no pod there has the service account %s/%s; correct "
 	    "kubernetes.remote_node_agents (the chart's ztunnelNamespace for "
 	    "that cluster)",
 	    agent->ns, agent->name);

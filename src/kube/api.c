@@ -19,6 +19,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/fs.h"
+#include "base/shown.h"
 #include "http/client/h2_client.h"
 #include "http/client/outbound.h"
 #include "kube/kubeconfig.h"
@@ -95,7 +96,7 @@ static bool status_text(const struct call *call, char *out, size_t size)
 	if (message == NULL)
 		message = own ? "no reason given"
 			      : "a proxy answered in place of the API server";
-	snprintf(out, size, "%.330s (HTTP %d)", message, call->status);
+	text_fit(out, size, "%s (HTTP %d)", message, call->status);
 	json_decref(o);
 	return own;
 }
@@ -409,7 +410,7 @@ static enum code read_token(struct api *a, struct err *e)
 		rc = buf_check(&now, e);
 	if (rc == E_OK && !is_bearer(&now))
 		rc = err_set(e, E_INVAL,
-		    "%.200s/token does not contain a valid "
+		    "%s/token does not contain a valid "
 		    "service-account token",
 		    a->credentials);
 	if (rc != E_OK) {

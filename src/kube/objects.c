@@ -16,6 +16,7 @@
 #include "base/list.h"
 #include "base/log_event.h"
 #include "base/sha256.h"
+#include "base/shown.h"
 
 #define MANAGER "quorate"
 #define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */
@@ -354,8 +355,8 @@ static void log_refusal(const struct place *p, enum kind kind, const char *why)
 static void note_failure(
     struct objects *o, const struct place *p, const char *why)
 {
-	snprintf(o->refused, sizeof(o->refused), "namespace %s: %.270s",
-	    p->name, why);
+	text_fit(
+	    o->refused, sizeof(o->refused), "namespace %s: %s", p->name, why);
 }
 
 /* 401 is about our token, whatever the namespace. */

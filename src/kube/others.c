@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "base/shown.h"
 #include "base/text.h"
 #include "net/lookup.h"
 #include "kube/kept.h"
@@ -181,9 +182,9 @@ static void look_up(struct others *o, struct host *h, uint64_t now_ms)
 	if (h->failing_ms == 0)
 		h->failing_ms = now_ms;
 	if (now_ms - h->failing_ms >= ALARM_MS)
-		snprintf(o->why, sizeof(o->why),
-		    "workloads may be unable to fail over to %.100s; check DNS "
-		    "in this cluster: %.200s",
+		text_fit(o->why, sizeof(o->why),
+		    "workloads may be unable to fail over to %s; check DNS "
+		    "in this cluster: %s",
 		    h->name, e.text);
 }
 

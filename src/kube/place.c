@@ -34,7 +34,7 @@ enum code place_server(
 	n = strtoul(digits, NULL, 10);
 	if (len == 0 || len > 255 || n < 1 || n > 65535)
 		return err_set(e, E_INVAL,
-		    "kubernetes.server is \"%.100s\", expected HOST:PORT or "
+		    "kubernetes.server is \"%s\", expected HOST:PORT or "
 		    "pod",
 		    server);
 	snprintf(host, 256, "%.*s", (int)len, at);

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "base/text.h"
 #include "kube/watch.h"
 
@@ -250,8 +251,8 @@ static void refused(struct request *r, const char *why)
 	if (p->refused[0] == '\0') /* it may be the same for all of them */
 		log_event(EV_pod_refused, "namespace=%s request=%s why=\"%s\"",
 		    r->ns, r->name, why);
-	snprintf(
-	    p->refused, sizeof(p->refused), "namespace %s: %.270s", r->ns, why);
+	text_fit(
+	    p->refused, sizeof(p->refused), "namespace %s: %s", r->ns, why);
 	p->refused_of = r;
 }
 

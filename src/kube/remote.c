@@ -120,8 +120,7 @@ static void read_kubeconfig(struct remote *r)
 	enum code rc = fs_read(r->c.kubeconfig, KUBECONFIG_MAX, &text, &e);
 
 	if (rc == E_NOTFOUND)
-		err_set(&e, rc,
-		    "%.150s does not exist; create the remote secret",
+		err_set(&e, rc, "%s does not exist; create the remote secret",
 		    r->c.kubeconfig);
 	if (rc != E_OK || r->api == NULL ||
 	    !span_eq(buf_span(&text), buf_span(&r->text))) {

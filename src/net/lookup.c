@@ -261,13 +261,12 @@ static void conclude(struct lookup *l, const struct name *n)
 
 		if (says_absent(rc))
 			continue;
-		err_set(&l->fault, E_UNAVAILABLE, "DNS look-up of %.100s: %s",
+		err_set(&l->fault, E_UNAVAILABLE, "DNS look-up of %s: %s",
 		    n->host, gai_strerror(rc));
 		return;
 	}
 	err_set(&l->fault, E_NOTFOUND,
-	    "DNS look-up of %.100s: no such name, or it has no address",
-	    n->host);
+	    "DNS look-up of %s: no such name, or it has no address", n->host);
 }
 
 /* A family is forgotten only if it is denied while the other one is found. */
@@ -342,7 +341,7 @@ void lookup_poll(struct lookup *l, const char *host)
 	} else {
 		l->done = true;
 		err_set(&l->fault, E_UNAVAILABLE,
-		    "DNS look-up of %.100s: out of memory", bare);
+		    "DNS look-up of %s: out of memory", bare);
 	}
 	table_unlock();
 }
@@ -356,7 +355,7 @@ void lookup_expire(struct lookup *l, const char *host, unsigned ms)
 {
 	if (!l->done && l->fresh == 0)
 		err_set(&l->fault, E_UNAVAILABLE,
-		    "DNS look-up of %.100s: no answer in %u ms", host, ms);
+		    "DNS look-up of %s: no answer in %u ms", host, ms);
 	l->done = true;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/fs.h"
 #include "base/list.h"
+#include "base/shown.h"
 #include "base/text_file.h"
 #include "pki/foreign/foreign.h"
 #include "pki/foreign/upstream.h"
@@ -253,10 +254,10 @@ const char *certfile_place(
     const struct certfile_item *item, char out[CERTFILE_TEXT_MAX])
 {
 	if (item->line > 0)
-		snprintf(out, CERTFILE_TEXT_MAX, "%.200s:%u", item->name,
-		    item->line);
+		text_fit(
+		    out, CERTFILE_TEXT_MAX, "%s:%u", item->name, item->line);
 	else
-		snprintf(out, CERTFILE_TEXT_MAX, "%.200s, item %u", item->name,
+		text_fit(out, CERTFILE_TEXT_MAX, "%s, item %u", item->name,
 		    item->number);
 	return out;
 }

@@ -20,6 +20,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 #include "ca/apply/responder.h"
 #include "pki/issuer_keys.h"
 #include "signer/leaf_request.h"
@@ -113,7 +114,7 @@ static void reply_done(
 	r->kind = kind;
 	r->u.done.code = code;
 	if (code != E_OK)
-		snprintf(r->u.done.why, sizeof(r->u.done.why), "%.199s", why);
+		text_fit(r->u.done.why, sizeof(r->u.done.why), "%s", why);
 }
 
 /* The socket's other end is the node: if it is gone, so is the signer. */
@@ -267,7 +268,7 @@ static void answer_leaf(
 		a->signer_boot = c->boot;
 		a->signer_seq = ++c->seq;
 	} else {
-		snprintf(a->why, sizeof(a->why), "%.159s", err.text);
+		text_fit(a->why, sizeof(a->why), "%s", err.text);
 	}
 }
 

@@ -189,7 +189,8 @@ static enum code sync_receive(
 		return gone(s, "sent an unexpected reply", e);
 	return r->u.done.code == E_OK
 		   ? E_OK
-		   : err_set(e, r->u.done.code, "%.199s", r->u.done.why);
+		   : err_set(e, r->u.done.code, "%.*s",
+			 (int)sizeof(r->u.done.why), r->u.done.why);
 }
 
 static enum code call(struct signer *s, enum msg_kind kind, void *msg,

@@ -14,6 +14,7 @@
 #include <sodium.h>
 
 #include "base/fs.h"
+#include "base/shown.h"
 #include "signer/rsa_store.h"
 
 #define SECURE_HEAP_LEN (256U << 10) /* for OpenSSL's private numbers */
@@ -70,7 +71,7 @@ static bool serve(const struct err *started)
 		a.code = generate(&file, &r, &e);
 	sodium_memzero(&r, sizeof(r));
 	if (a.code != E_OK) {
-		(void)snprintf(a.why, sizeof(a.why), "%.159s", e.text);
+		text_fit(a.why, sizeof(a.why), "%s", e.text);
 	} else if (file.len > 0) {
 		memcpy(a.file, file.p, file.len);
 		a.len = file.len;

@@ -302,7 +302,7 @@ static enum code find_former(struct change *c, struct err *e)
 	rc = try_external(c, c->previous, e);
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc,
-				"%.80s does not open this node's keys, nor "
+				"%s does not open this node's keys, nor "
 				"does the former key",
 				c->file);
 }
@@ -351,7 +351,7 @@ static enum code change(struct change *c, struct err *e)
 	if (c->previous[0] != '\0')
 		return change_to_volume(c, e);
 	return err_set(e, E_INVAL,
-	    "this node's keys are encrypted with the seal key %.150s; nothing "
+	    "this node's keys are encrypted with the seal key %s; nothing "
 	    "was changed: set seal_key.file (in the chart, sealKey) again; "
 	    "see " GUIDE,
 	    was);

@@ -107,7 +107,8 @@ static enum code ask(struct token *t, const struct far_question *q,
 	}
 	if (a->code == E_OK)
 		return E_OK;
-	(void)err_set(&t->why, a->code, "the issuer keys' HSM: %.199s", a->why);
+	(void)err_set(&t->why, a->code, "the issuer keys' HSM: %.*s",
+	    (int)sizeof(a->why), a->why);
 	return err_set(e, a->code, "%s", t->why.text);
 }
 

@@ -111,7 +111,7 @@ static enum code no_peer_has_it(
     const struct store *s, const char *why, struct err *e)
 {
 	return err_set(e, E_CORRUPT,
-	    "%.200s; this node has no peer to fetch the data from: restore the "
+	    "%s; this node has no peer to fetch the data from: restore the "
 	    "lost files, or restore a backup (quorate snapshot restore); "
 	    "nothing was changed in %s",
 	    why, s->dir);

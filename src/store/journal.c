@@ -59,7 +59,7 @@ static enum code failed(
     const struct journal *j, const char *what, struct err *e)
 {
 	return err_set(
-	    e, E_IO, "cannot %s %.200s: %s", what, j->path, strerror(errno));
+	    e, E_IO, "cannot %s %s: %s", what, j->path, strerror(errno));
 }
 
 /* ---- Frames ---- */
@@ -311,7 +311,7 @@ enum code journal_append(struct journal *j, const uint8_t key[JOURNAL_KEY_LEN],
 	enum code rc;
 
 	if (j->damaged)
-		return err_set(e, E_CORRUPT, "%.200s is damaged", j->path);
+		return err_set(e, E_CORRUPT, "%s is damaged", j->path);
 	if (record.len == 0 || record.len > JOURNAL_RECORD_MAX)
 		return err_set(e, E_INVAL,
 		    "a journal record must have 1 to %u bytes",
@@ -419,7 +419,7 @@ static enum code read_place(
 	if (got < 0)
 		rc = failed(j, "read", e);
 	else if (!frame_read(span_of(bytes, (size_t)got), &f))
-		rc = err_set(e, E_CORRUPT, "%.200s is damaged at byte %llu",
+		rc = err_set(e, E_CORRUPT, "%s is damaged at byte %llu",
 		    j->path, (unsigned long long)p->offset);
 	else if (!buf_add_span(out, f.record))
 		rc = err_nomem(e);

@@ -106,7 +106,7 @@ static enum code check_tag(const yaml_char_t *tag, struct err *e)
 		ok = ok || is_tag(tag, known[i]);
 	return ok ? E_OK
 		  : err_set(e, E_INVAL,
-			"the tag %.40s is not supported; remove it, or quote a "
+			"the tag %s is not supported; remove it, or quote a "
 			"value that begins with !",
 			(const char *)tag);
 }
@@ -155,7 +155,7 @@ static enum code read_alias(struct reading *r, size_t depth,
 		i--;
 	if (i == 0 || r->anchors[i - 1].value == NULL)
 		return err_set(e, E_INVAL,
-		    "the alias *%.40s has no complete anchor before it; quote "
+		    "the alias *%s has no complete anchor before it; quote "
 		    "a value that begins with *",
 		    name);
 	*out = r->anchors[i - 1].value;
@@ -227,7 +227,7 @@ static enum code keep_distinct(struct reading *r, struct yaml_pair *pairs,
 		if (sorted[i] < pairs + own) {
 			r->t->line = sorted[i]->line;
 			rc = err_set(e, E_INVAL,
-			    "duplicate key %.70s, which line %zu has too; keep "
+			    "duplicate key %s, which line %zu has too; keep "
 			    "one",
 			    sorted[i]->key, sorted[i - 1]->line);
 		}

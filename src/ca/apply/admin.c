@@ -236,7 +236,7 @@ static enum code add_issuer(struct ca *ca, const struct ca_view *v,
 	enum code rc;
 
 	if (!ca->crypto.issuer(ca->crypto.ctx, cert, v->root_cert, &f, &why))
-		return refuse(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+		return refuse(out, CA_BAD_SIGNATURE, "%s", why.text);
 	if (c->u.add_issuer.node == CA_NODE_SHARED && v->level >= CA_LEVEL_1_1)
 		return add_shared(ca, v, c, &f, out, e);
 	if (n == NULL || n->removed)
@@ -506,10 +506,10 @@ static bool genesis_check(const struct ca *ca, const struct ca_genesis *g,
 	struct err why = {0};
 
 	if (!c->root(c->ctx, g->root_cert, root, &why))
-		return forbid(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+		return forbid(out, CA_BAD_SIGNATURE, "%s", why.text);
 	if (ca_level_check(level, ca_root_level(ca_key_kind(root->spki)),
 		"a root key other than P-256", &why) != E_OK)
-		return forbid(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+		return forbid(out, CA_BAD_SIGNATURE, "%s", why.text);
 	if (!c->verify_issuer(
 		c->ctx, root->spki, g->signed_bytes, g->signature))
 		return forbid(out, CA_BAD_SIGNATURE,
@@ -541,8 +541,7 @@ static enum code enter_issuers(struct ca *ca, const struct ca_genesis *g,
 		struct err why = {0};
 
 		if (!c->issuer(c->ctx, g->issuers[i], g->root_cert, &f, &why))
-			return refuse(
-			    out, CA_BAD_SIGNATURE, "%.180s", why.text);
+			return refuse(out, CA_BAD_SIGNATURE, "%s", why.text);
 		rc = enter_issuer(
 		    ca, g->issuers[i], SPAN_EMPTY, &f, &g->node, e);
 	}

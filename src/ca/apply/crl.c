@@ -431,7 +431,7 @@ static enum code freeze_bytes(struct ca *ca, const struct ca_issuer *is,
 	if (!ca->crypto.crl_tbs(ca->crypto.ctx, &tbs, is->cert,
 		c->frozen_number, c->frozen_this_s, c->frozen_next_s, rows, n,
 		&why))
-		(void)refuse(out, CA_BAD_FORMAT, "%.180s", why.text);
+		(void)refuse(out, CA_BAD_FORMAT, "%s", why.text);
 	free(rows);
 	rc = buf_check(&tbs, e);
 	if (rc == E_OK && out->outcome == CA_OK) {

@@ -186,7 +186,7 @@ static bool gives_uri(const struct ca_view *v, const struct ca_profile *p,
 	struct spiffe_id id;
 
 	if (spiffe_parse(uri, v->trust_domain, &id, &why) != E_OK)
-		return forbid(out, CA_NOT_ALLOWED, "%.180s", why.text);
+		return forbid(out, CA_NOT_ALLOWED, "%s", why.text);
 	for (size_t i = 0; i < p->identities_n; i++)
 		if (account_covers(p->identities[i], &id))
 			return check_account_level(

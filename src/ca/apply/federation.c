@@ -338,8 +338,8 @@ static enum code check_signed(const struct ca *ca, const struct ca_view *v,
 	for (size_t i = 0; rc == E_OK && !refused(out) && i < s->served.certs_n;
 	     i++)
 		if (!c->anchor(c->ctx, s->served.certs[i], &why))
-			rc = refuse(out, CA_BAD_FORMAT,
-			    "certificate %zu: %.150s", i + 1, why.text);
+			rc = refuse(out, CA_BAD_FORMAT, "certificate %zu: %s",
+			    i + 1, why.text);
 	return rc;
 }
 

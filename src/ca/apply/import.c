@@ -110,8 +110,7 @@ static enum code take_last_crl(struct ca *ca, const struct ca_issuer *is,
 	struct span tbs;
 
 	if (!ca->crypto.issuer_crl(der, is->cert, &c, &tbs, &why))
-		return refuse(
-		    out, CA_BAD_SIGNATURE, "its CRL: %.170s", why.text);
+		return refuse(out, CA_BAD_SIGNATURE, "its CRL: %s", why.text);
 	memcpy(c.issuer, is->key_id, CA_KEY_ID_LEN);
 	return put_crl(ca, &c, tbs, e);
 }
@@ -134,7 +133,7 @@ enum code import_former_issuer(struct ca *ca, const struct ca_view *v,
 		return refuse(out, CA_BAD_FORMAT,
 		    "a cluster name must be a lower-case DNS label");
 	if (!ca->crypto.issuer(ca->crypto.ctx, is.cert, v->root_cert, &f, &why))
-		return refuse(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+		return refuse(out, CA_BAD_SIGNATURE, "%s", why.text);
 	if (ca_key_kind(f.spki) != CA_KEY_P256)
 		return refuse(out, CA_BAD_FORMAT,
 		    "a former issuer must have a P-256 key");

@@ -12,7 +12,7 @@ bool check_level(uint32_t active, uint32_t needed, const char *what,
 
 	return needed <= CA_LEVEL_1_0 ||
 	       ca_level_check(active, needed, what, &why) == E_OK ||
-	       forbid(out, in_1_0, "%.199s", why.text);
+	       forbid(out, in_1_0, "%s", why.text);
 }
 
 bool check_account_level(const struct ca_view *v, struct span account,

@@ -341,7 +341,7 @@ enum code apply_offline_crl(
 		    ca, crl.issuer->key_id, &crl.facts, crl.tbs, e);
 	case E_EXISTS: return take_missed(ca, v, &crl, out, e);
 	case E_NOTFOUND:
-	case E_DENIED: return refuse(out, CA_NOT_ALLOWED, "%.190s", why.text);
+	case E_DENIED: return refuse(out, CA_NOT_ALLOWED, "%s", why.text);
 	default: return err_set(e, rc, "%s", why.text);
 	}
 }

@@ -580,7 +580,7 @@ enum code revoke_select(const struct ca *ca, const struct ca_select *s,
 
 	if (rc == E_CONFLICT)
 		return refuse(out, CA_CONFLICT,
-		    "%.130s: revoke fewer, or a whole issuer (quorate issuer "
+		    "%s: revoke fewer, or a whole issuer (quorate issuer "
 		    "revoke)",
 		    why.text);
 	return rc == E_OK ? rc : err_set(e, rc, "%s", why.text);
@@ -654,7 +654,7 @@ static enum code check_named(struct ca *ca, const struct ca_revoke *c,
 	if (c->by != CA_REVOKE_IDENTITY)
 		return E_OK;
 	if (spiffe_parse(c->what, v->trust_domain, &id, &why) != E_OK)
-		return refuse(out, CA_BAD_FORMAT, "%.180s", why.text);
+		return refuse(out, CA_BAD_FORMAT, "%s", why.text);
 	(void)check_account_level(v, id.sa, CA_BAD_FORMAT, out);
 	return E_OK;
 }

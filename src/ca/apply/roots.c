@@ -92,10 +92,10 @@ static bool is_root(const struct ca *ca, const struct ca_view *v,
 	if (!c->root(c->ctx, b->certs[0], &f, &why) ||
 	    !c->root_crl(
 		c->ctx, b->crls[0], b->certs[0], SPAN_EMPTY, &number, &why))
-		return forbid(out, CA_BAD_FORMAT, "%.180s", why.text);
+		return forbid(out, CA_BAD_FORMAT, "%s", why.text);
 	if (ca_level_check(v->level, ca_root_level(ca_key_kind(f.spki)),
 		"a root key other than P-256", &why) != E_OK)
-		return forbid(out, CA_BAD_FORMAT, "%.180s", why.text);
+		return forbid(out, CA_BAD_FORMAT, "%s", why.text);
 	sha256_of(sum, b->certs[0]);
 	return !ca_view_had_root(v, sum) ||
 	       forbid(out, CA_CONFLICT,
@@ -191,7 +191,7 @@ static enum code check_next(const struct ca *ca, const struct ca_view *v,
 	if (rc == E_OK &&
 	    (!c->root(c->ctx, next, &f, &why) ||
 		!c->root_crl(c->ctx, r->crl, next, SPAN_EMPTY, &number, &why)))
-		(void)refuse(out, CA_BAD_FORMAT, "%.180s", why.text);
+		(void)refuse(out, CA_BAD_FORMAT, "%s", why.text);
 	else if (rc == E_OK &&
 		 !c->verify_issuer(c->ctx, f.spki, buf_span(&input), r->sig))
 		(void)refuse(out, CA_BAD_SIGNATURE,

@@ -92,8 +92,7 @@ static bool read_setting(struct span text, bool pattern,
 	struct span first;
 
 	if (subject_field_read(text, pattern, f, &why) != E_OK)
-		return forbid(
-		    out, CA_BAD_FORMAT, "%s: %.180s", option, why.text);
+		return forbid(out, CA_BAD_FORMAT, "%s: %s", option, why.text);
 	if (subject_reader_next(&r, &first) && r.rest.len > 0)
 		return forbid(out, CA_BAD_FORMAT,
 		    "%s: \"%s\" reads as two fields; put a backslash before "
@@ -284,7 +283,7 @@ static bool check_fields(
 		if (!check_field(p, i, t, value, out))
 			return false;
 	if (subject_lines_check(i->subject, &why) != E_OK)
-		return forbid(out, CA_BAD_FORMAT, "%.190s", why.text);
+		return forbid(out, CA_BAD_FORMAT, "%s", why.text);
 	if (i->common_name.len > 0 &&
 	    subject_find(i->subject, SUBJECT_CN).len > 0)
 		return forbid(

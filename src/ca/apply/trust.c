@@ -58,7 +58,7 @@ static bool delegate_check(const struct ca *ca, const struct ca_view *v,
 		    "(quorate policy set --delegated-ttl)");
 	if (!ca->crypto.issuer(
 		ca->crypto.ctx, c->u.delegate.cert, v->root_cert, f, &why))
-		return forbid(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+		return forbid(out, CA_BAD_SIGNATURE, "%s", why.text);
 	if (f->not_after_s > ca->meta.time_ms / 1000 + most_s + CLOCKS_S)
 		return forbid(out, CA_NOT_ALLOWED,
 		    "the policy limits the lifetime of a delegated CA to %llu "
@@ -136,7 +136,7 @@ static enum code take_root_crl(struct ca *ca, const struct ca_view *v,
 		c->ctx, v->root_crl, v->root_cert, SPAN_EMPTY, &last, &why))
 		last = 0; /* Genesis took any: whatever comes is better */
 	if (!c->root_crl(c->ctx, crl, v->root_cert, lists, &number, &why))
-		return refuse(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+		return refuse(out, CA_BAD_SIGNATURE, "%s", why.text);
 	/* Several issuers may end with the same one. */
 	if (number <= last && (lists.len == 0 || !span_eq(crl, v->root_crl)))
 		return refuse(out, CA_CONFLICT,
@@ -242,10 +242,10 @@ static enum code bundle_check(struct ca *ca, const struct ca_view *v,
 		    "letters, digits, dots, dashes and underscores");
 	for (size_t i = 0; i < b->certs_n; i++)
 		if (!ca->crypto.anchor(ca->crypto.ctx, b->certs[i], &why))
-			return refuse(out, CA_BAD_FORMAT,
-			    "certificate %zu: %.150s", i + 1, why.text);
+			return refuse(out, CA_BAD_FORMAT, "certificate %zu: %s",
+			    i + 1, why.text);
 	if (ca_bundle_is_polled(b) && ca_endpoint_check(v, b, &why) != E_OK)
-		return refuse(out, CA_BAD_FORMAT, "%.190s", why.text);
+		return refuse(out, CA_BAD_FORMAT, "%s", why.text);
 	if (!span_eq(b->trust_domain, v->trust_domain))
 		return b->crls_n == 0 && b->cross.len == 0 &&
 			       b->of == CA_BUNDLE_OTHERS
@@ -255,8 +255,8 @@ static enum code bundle_check(struct ca *ca, const struct ca_view *v,
 				 "have CRLs or a cross-certificate");
 	if (b->cross.len > 0 &&
 	    !ca->crypto.anchor(ca->crypto.ctx, b->cross, &why))
-		return refuse(out, CA_BAD_FORMAT,
-		    "the cross-certificate: %.150s", why.text);
+		return refuse(
+		    out, CA_BAD_FORMAT, "the cross-certificate: %s", why.text);
 	if (!roots_check_step(ca, v, b, force, out))
 		return E_OK;
 	/* More roots of our own need more than an operator. */

@@ -64,7 +64,7 @@ bool upgrade_admits(
 		    "entry format %u is unknown to this build", en->format);
 	if (ca_level_check(level, en->format, "this", &why) == E_OK)
 		return true;
-	(void)refuse(out, CA_BAD_FORMAT, "%.190s", why.text);
+	(void)refuse(out, CA_BAD_FORMAT, "%s", why.text);
 	out->code = why.code;
 	return false;
 }

@@ -167,7 +167,7 @@ static bool check_crl(const struct ca *ca, uint32_t level,
 	if (!ca->crypto.upstream_crl(
 		u->crls[i], u->certs[i + 1], u->certs[i], &f, &why))
 		return forbid(out, CA_BAD_FORMAT,
-		    "the CRL for certificate %zu of the chain: %.140s", i + 1,
+		    "the CRL for certificate %zu of the chain: %s", i + 1,
 		    why.text);
 	return !f.revoked ||
 	       forbid(out, CA_NOT_ALLOWED,
@@ -187,7 +187,7 @@ bool upstream_check(const struct ca *ca, uint32_t level, struct span root,
 		    "from 1 to %d CAs above it",
 		    CA_UPSTREAM_MAX - 1);
 	if (!ca->crypto.upstream(root, u, &why))
-		return forbid(out, CA_BAD_FORMAT, "%.190s", why.text);
+		return forbid(out, CA_BAD_FORMAT, "%s", why.text);
 	if (u->not_after_s < ca->meta.time_ms / 1000)
 		return forbid(out, CA_EXPIRED,
 		    "a certificate of the corporate chain has expired; ask the "

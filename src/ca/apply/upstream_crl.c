@@ -126,7 +126,7 @@ enum code apply_upstream_crl(
 	if (rc == E_OK)
 		rc = ca_crl_in_force(&got.facts, ca->meta.time_ms / 1000, &why);
 	if (rc != E_OK)
-		return refuse(out, outcome_of(rc), "%.199s", why.text);
+		return refuse(out, outcome_of(rc), "%s", why.text);
 	row = ca_crl_row(v, &got, der);
 	if (v->level < CA_LEVEL_1_2)
 		return put_row(ca, &row, e);

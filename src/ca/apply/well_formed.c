@@ -184,7 +184,7 @@ bool well_formed_policy(
 	if (!lifetimes_check(p, out) || !offline_policy_check(p, out))
 		return false;
 	if (ca_issuer_exts_check(&p->issuer_exts, &why) != E_OK)
-		return forbid(out, CA_BAD_FORMAT, "%.190s", why.text);
+		return forbid(out, CA_BAD_FORMAT, "%s", why.text);
 	if (p->recovery_cluster.len > 0 && !name_is_label(p->recovery_cluster))
 		return forbid(out, CA_BAD_FORMAT,
 		    "recovery_cluster must be a cluster's name");

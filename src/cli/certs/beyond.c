@@ -20,7 +20,7 @@ static enum code judge(const json_t *status, uint64_t *idle, struct err *e)
 	{
 		if (!json_is_false(json_object_get(row, "may_issue")))
 			return err_set(e, E_UNAVAILABLE,
-			    "node %llu has removed node %llu (%.63s), which is "
+			    "node %llu has removed node %llu (%s), which is "
 			    "still running and may issue, and revocations do "
 			    "not pass between them: see " RUNBOOK,
 			    (unsigned long long)output_number(status, "id"),

@@ -11,7 +11,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		return current_print(a, "/v1/bundle?format=spiffe", e);
 	if (format != NULL && strcmp(format, "pem") != 0)
 		return cli_usage(
-		    e, "--format %.20s: expected pem or spiffe", format);
+		    e, "--format %s: expected pem or spiffe", format);
 	return current_print(a, "/v1/bundle?format=pem", e);
 }
 

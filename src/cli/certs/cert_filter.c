@@ -14,8 +14,8 @@ static enum code read_state(
 	const char *state = cli_value(a, "--state");
 
 	if (state != NULL && !cert_state_read(span_str(state), &f->state))
-		return cli_usage(e,
-		    "--state %.20s: expected valid, expired or revoked", state);
+		return cli_usage(
+		    e, "--state %s: expected valid, expired or revoked", state);
 	if (!cli_flag(a, "--revoked"))
 		return E_OK;
 	if (state != NULL && f->state != CERT_REVOKED)
@@ -67,7 +67,7 @@ enum code cert_filter_read(
 	    !name_is_object(out->account = span_str(account)))
 		return cli_usage(e,
 		    "--account takes a service account's name without its "
-		    "namespace (give that with --namespace), not \"%.70s\"",
+		    "namespace (give that with --namespace), not \"%s\"",
 		    account);
 	if (name != NULL)
 		out->name = span_str(name);

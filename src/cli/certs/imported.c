@@ -392,12 +392,12 @@ enum code imported_refuse_revocation(
 		return E_OK;
 	if (json_is_object(json_object_get(cert, "record")))
 		return err_set(e, E_CONFLICT,
-		    "nothing is revoked: %.64s is an imported certificate, and "
-		    "no node has its issuer's key. " FORMER_ADVICE " %.40s",
+		    "nothing is revoked: %s is an imported certificate, and "
+		    "no node has its issuer's key. " FORMER_ADVICE " %s",
 		    serial, output_string(cert, "issuer"));
 	return err_set(e, E_CONFLICT,
-	    "nothing is revoked: %.64s is an imported certificate, which only "
-	    "its own CA (%.150s) can revoke. Revoke it there, and then import "
+	    "nothing is revoked: %s is an imported certificate, which only "
+	    "its own CA (%s) can revoke. Revoke it there, and then import "
 	    "that CA's new CRL",
 	    serial, output_string(cert, "issuer_name"));
 }

@@ -185,7 +185,7 @@ enum code lift_point_elsewhere(
 	if (begin(&m, s, lift, NULL) == E_OK && m.blocks != NULL &&
 	    inquiry_server(m.in, m.blocks->id) != NULL)
 		(void)err_set(e, was.code,
-		    "%.140s, but node %llu (%s) has a block; add --server %s",
+		    "%s, but node %llu (%s) has a block; add --server %s",
 		    was.text, (unsigned long long)m.blocks->id,
 		    m.blocks->cluster, inquiry_server(m.in, m.blocks->id));
 	inquiry_close(m.in);

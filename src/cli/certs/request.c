@@ -58,8 +58,7 @@ static enum code key_kind(
 	if (kind != 0)
 		return E_OK;
 	return cli_usage(e,
-	    "--type %.20s: expected p256, p384, rsa2048, rsa3072 or rsa4096",
-	    v);
+	    "--type %s: expected p256, p384, rsa2048, rsa3072 or rsa4096", v);
 }
 
 /* The key is on disk before anybody certifies it. */

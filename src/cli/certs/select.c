@@ -36,7 +36,7 @@ static enum code take_issuers(
 
 	if (json_array_size(rows) > CA_LIST_MAX)
 		rc = err_set(e, E_INVAL,
-		    "more than %d issuers are named %.63s: give a key ID",
+		    "more than %d issuers are named %s: give a key ID",
 		    CA_LIST_MAX, name);
 	json_array_foreach(rows, i, row)
 	{
@@ -53,7 +53,7 @@ static enum code not_a_name(const char *option, const char *text, struct err *e)
 {
 	return cli_usage(e,
 	    "%s takes one name of lower-case letters, digits and dashes, "
-	    "not \"%.70s\"",
+	    "not \"%s\"",
 	    option, text);
 }
 
@@ -132,13 +132,13 @@ enum code select_workload(
 		rc = spiffe_format(out, td, id.ns, id.sa, e);
 	else if (strchr(text, ':') == NULL)
 		rc = err_set(e, E_INVAL,
-		    "\"%.100s\" is not a workload; write NAMESPACE/ACCOUNT in "
+		    "\"%s\" is not a workload; write NAMESPACE/ACCOUNT in "
 		    "lower case, or a SPIFFE ID (spiffe://...)",
 		    text);
 	else if ((rc = spiffe_parse(name, td, &id, e)) == E_OK)
 		buf_add_span(out, name);
 	else
-		err_wrap(e, rc, "%.100s", text);
+		err_wrap(e, rc, "%s", text);
 	buf_add_u8(out, 0);
 	return rc == E_OK ? buf_check(out, e) : rc;
 }

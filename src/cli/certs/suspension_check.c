@@ -155,7 +155,7 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 			continue;
 		*runs = member && is_reachable(f, node);
 		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
-		    "the CRL of node %llu (%.63s) %s, which proxies would "
+		    "the CRL of node %llu (%s) %s, which proxies would "
 		    "accept again: %s, or add --force",
 		    (unsigned long long)node, output_string(row, "cluster"),
 		    due ? "lacks revoked certificates"
@@ -186,7 +186,7 @@ static enum code check_published(
 		if (rc == E_OK && at != 0 && row != NULL &&
 		    suspension_names(f->v, f->c, output_number(row, "node")))
 			rc = err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
-			    "node %llu publishes an older CRL of issuer %.63s, "
+			    "node %llu publishes an older CRL of issuer %s, "
 			    "so its proxies would accept revoked certificates "
 			    "again: see quorate status, or add --force",
 			    (unsigned long long)at,

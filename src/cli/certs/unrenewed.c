@@ -133,7 +133,7 @@ static enum code add_rows(struct session *s, json_t *rows, struct reading *q,
 		return err_nomem(e);
 	if (partial && narrowed && json_object_size(q->refused.workloads) == 0)
 		return err_set(e, E_EXHAUSTED,
-		    "only the newest %d certificates of cluster %.63s were "
+		    "only the newest %d certificates of cluster %s were "
 		    "read",
 		    CUTOFF_READ_MAX, cluster);
 	return E_OK;

@@ -189,7 +189,7 @@ static bool get_status(struct client *c, struct target *t)
 		return false;
 	}
 	if (t->node != 0 && output_number(status, "id") != t->node) {
-		err_set(&t->why, E_CONFLICT, "node %llu answers at %.200s",
+		err_set(&t->why, E_CONFLICT, "node %llu answers at %s",
 		    (unsigned long long)output_number(status, "id"), t->server);
 		json_decref(status);
 		return false;

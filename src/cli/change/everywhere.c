@@ -218,7 +218,7 @@ static enum code report_lacking(FILE *f, json_t *found,
 			return err_nomem(e);
 		if (known != NULL && strcmp(known, "outdated") == 0)
 			rc = err_set(e, E_CONFLICT,
-			    "%s, but %.70s lacks a root: give the output of "
+			    "%s, but %s lacks a root: give the output of "
 			    "`quorate bundle` to the program that distributes "
 			    "its roots (for istio-csr, as rootCAFile), and "
 			    "wait until its workloads have renewed",

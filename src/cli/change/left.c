@@ -68,14 +68,14 @@ static enum code check_quorum(const struct ca_view *v, const json_t *members,
 	if (is_suspended(v, away))
 		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 		    "without node %llu, the quorum would depend on node %llu "
-		    "(%.63s), which is suspended: remove that one "
+		    "(%s), which is suspended: remove that one "
 		    "first; " FORCE,
 		    (unsigned long long)node,
 		    (unsigned long long)output_number(away, "id"),
 		    output_string(away, "cluster"));
 	return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 	    "removing node %llu would leave no quorum: of the %zu remaining "
-	    "voters, %zu %s reachable. Start node %llu (%.63s) first, or "
+	    "voters, %zu %s reachable. Start node %llu (%s) first, or "
 	    "remove that one; " FORCE,
 	    (unsigned long long)node, voters, up, up == 1 ? "is" : "are",
 	    (unsigned long long)output_number(away, "id"),

@@ -284,7 +284,7 @@ enum code recovery_check_signer(
 
 	if (rc == E_OK && !is_admin(r->view, buf_span(&spki)))
 		rc = err_set(e, E_DENIED,
-		    "the operator of %.200s does not have the role admin in "
+		    "the operator of %s does not have the role admin in "
 		    "this log; use the directory of an operator who had it at "
 		    "the log's end (--identity)",
 		    s->dir);

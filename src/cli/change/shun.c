@@ -288,7 +288,7 @@ static enum code take_nodes(struct order *o, struct err *e)
 		if (cli_number(o->args->operands[i],
 			&o->cmd.u.shun.nodes[o->cmd.u.shun.n++], e) != E_OK)
 			rc = cli_usage(e,
-			    "\"%.60s\" is not a whole number: give a node's "
+			    "\"%s\" is not a whole number: give a node's "
 			    "ID, "
 			    "which quorate member list shows",
 			    o->args->operands[i]);

@@ -35,7 +35,7 @@ static enum code applied(struct session *s, const json_t *answer,
 	if (s->proved)
 		return E_OK;
 	return err_wrap(e, E_TIMEOUT,
-	    "outcome unknown: %.100s reports the command as applied, but no "
+	    "outcome unknown: %s reports the command as applied, but no "
 	    "majority of the nodes confirms it; check on another node "
 	    "(--server) with `%s`%s",
 	    server, look,

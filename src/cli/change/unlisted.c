@@ -8,7 +8,7 @@
 
 #define SOONER                                                                 \
 	"They stay valid until they expire, unless you revoke the issuer. To " \
-	"see whom else that cuts off: quorate issuer revoke %.40s --dry-run"
+	"see whom else that cuts off: quorate issuer revoke %s --dry-run"
 
 bool unlisted_for_good(const json_t *view, const char *key_id)
 {
@@ -83,7 +83,7 @@ enum code revoke_check_issuers(
 		if (unlisted_for_good(view, key_id))
 			return err_set(e, E_CONFLICT,
 			    "the revocation is logged, but the node of issuer "
-			    "%.63s was removed and signs no more CRLs, so no "
+			    "%s was removed and signs no more CRLs, so no "
 			    "CRL "
 			    "will list its certificates. " SOONER,
 			    output_string(issuer, "name"), key_id);
@@ -122,7 +122,7 @@ static void warn_unsigned(const struct session *s, const json_t *status)
 			continue;
 		(void)err_set(&text, E_UNAVAILABLE,
 		    "warning: every cluster still accepts any renewal by the "
-		    "node of cluster %.63s, until that node is back and signs "
+		    "node of cluster %s, until that node is back and signs "
 		    "a CRL",
 		    output_string(m, "cluster"));
 		output_error(s->err, text.text);
@@ -151,7 +151,7 @@ void unlisted_warn_absent(struct session *s)
 		if (!is_absent(m))
 			continue;
 		(void)err_set(&text, E_UNAVAILABLE,
-		    "warning: the node of cluster %.63s is not with the "
+		    "warning: the node of cluster %s is not with the "
 		    "quorum, so that cluster accepts the issuer until the node "
 		    "is back or replaced",
 		    output_string(m, "cluster"));

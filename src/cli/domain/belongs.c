@@ -43,7 +43,7 @@ static enum code refuse(const struct domain_file *f, struct err *e)
 
 	return err_set(e, E_CONFLICT,
 	    "%s has no root.sha256, and may be for another %s than your "
-	    "operator directory: %.130s. For a new trust domain, give a new "
+	    "operator directory: %s. For a new trust domain, give a new "
 	    "directory with --identity; for this one, set root.sha256",
 	    f->path, f->trust_domain, why.text);
 }

@@ -291,7 +291,7 @@ static void no_operator(
 	for (size_t i = 0; i < f->operators_n; i++)
 		near_try(&near, f->operators[i].name);
 	(void)err_set(e, E_NOTFOUND,
-	    "the section operators of %s does not list %.64s%s", f->path, name,
+	    "the section operators of %s does not list %s%s", f->path, name,
 	    near_hint(&near, hint));
 }
 

@@ -64,7 +64,7 @@ static enum code read_pair(
 					      f->key, expected);
 	}
 	return err_set(
-	    e, E_INVAL, "unknown key %.60s%s", p->key, near_hint(&near, hint));
+	    e, E_INVAL, "unknown key %s%s", p->key, near_hint(&near, hint));
 }
 
 enum code fields_take(const struct yaml_value *v, const struct field *fields,

@@ -37,7 +37,7 @@ static enum code check_name(const char *what, const char *name, struct err *e)
 	return name_is_label(span_str(name))
 		   ? E_OK
 		   : err_set(e, E_INVAL,
-			 "the name of the %s, \"%.70s\", is not a DNS label: "
+			 "the name of the %s, \"%s\", is not a DNS label: "
 			 "use at most 63 lowercase letters, digits and -",
 			 what, name);
 }
@@ -452,7 +452,7 @@ static enum code take_contexts(
 
 		if (n == NULL || v[len] == '\0' || v[len + 1] == '\0')
 			return cli_usage(e,
-			    "--context %.60s: expected a node of %.100s and a "
+			    "--context %s: expected a node of %s and a "
 			    "kubectl context, such as %s=CONTEXT",
 			    v, f->path, f->nodes[0].name);
 		f->nodes[n - f->nodes].context = v + len + 1;

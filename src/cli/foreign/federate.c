@@ -226,7 +226,7 @@ static enum code check_known(struct session *s, const char *name, struct err *e)
 	for (size_t i = 0; i < v->bundles_n; i++)
 		near_try_span(&near, v->bundles[i].trust_domain);
 	return err_set(e, E_NOTFOUND,
-	    "there is no bundle for trust domain %.100s%s `quorate federate "
+	    "there is no bundle for trust domain %s%s `quorate federate "
 	    "list` shows them",
 	    name, near.best != NULL ? near_hint(&near, hint) : ":");
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/shown.h"
 #include "base/text.h"
 #include "cli/term/output.h"
 #include "pki/x509/decode.h"
@@ -116,9 +117,8 @@ static void set_who(char who[IMPORT_WHO_MAX], const char *place,
 {
 	char text[OTHER_NAME_MAX];
 
-	snprintf(who, IMPORT_WHO_MAX, "%.280s%s%s%s",
-	    place != NULL ? place : "", place != NULL ? ": " : "", what,
-	    other_name(name, text));
+	text_fit(who, IMPORT_WHO_MAX, "%s%s%s%s", place != NULL ? place : "",
+	    place != NULL ? ": " : "", what, other_name(name, text));
 }
 
 static enum code check_room(size_t n, struct err *e)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/fs.h"
+#include "base/shown.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "json/join_request.h"
@@ -47,7 +48,7 @@ static enum code take_bundle(struct certfile *f, const char *file,
 			(*other_keys)++;
 			continue;
 		}
-		snprintf(name, sizeof(name), "%.200s: keys[%zu]", file, i);
+		text_fit(name, sizeof(name), "%s: keys[%zu]", file, i);
 		if ((rc = take_key(f, name, key, e)) != E_OK)
 			return rc;
 	}

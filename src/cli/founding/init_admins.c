@@ -54,7 +54,7 @@ static enum code check_apart(const struct datadir_init *p, struct err *e)
 			if (is_within(dirs[i], dirs[k]) ||
 			    is_within(dirs[k], dirs[i]))
 				rc = cli_usage(e,
-				    "%.90s and %.90s overlap; the root key, "
+				    "%s and %s overlap; the root key, "
 				    "the node and each administrator need a "
 				    "separate directory",
 				    dirs[i], dirs[k]);
@@ -72,7 +72,7 @@ static enum code take_signatures(
 	if (v != NULL && (cli_number(v, &n, NULL) != E_OK || n < 1 ||
 			     n > 1 + CA_FOUNDERS_MAX))
 		return cli_usage(e,
-		    SIGNATURES " \"%.20s\": expected a number from 1 to %d", v,
+		    SIGNATURES " \"%s\": expected a number from 1 to %d", v,
 		    1 + CA_FOUNDERS_MAX);
 	p->admin_signatures = (uint32_t)n;
 	return E_OK;

@@ -13,7 +13,7 @@ static enum code unknown(const struct install *in, const struct yaml_pair *p,
 	for (void *at = json_object_iter(known); at != NULL;
 	     at = json_object_iter_next(known, at))
 		near_try(&near, json_object_iter_key(at));
-	return err_set(e, E_INVAL, "%s:%zu: the chart has no value %.60s%s",
+	return err_set(e, E_INVAL, "%s:%zu: the chart has no value %s%s",
 	    in->f->path, p->line, p->key, near_hint(&near, hint));
 }
 

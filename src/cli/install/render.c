@@ -302,7 +302,7 @@ static enum code check_same_name(const struct install *in, struct err *e)
 	if (had[0] != '\0' && strcmp(had, in->f->trust_domain) != 0)
 		rc = err_set(e, E_CONFLICT,
 		    "%s names the trust domain %s, but rendered/ is for "
-		    "%.255s, and a trust domain cannot be renamed; correct the "
+		    "%s, and a trust domain cannot be renamed; correct the "
 		    "file",
 		    in->f->path, in->f->trust_domain, had);
 	json_decref(values);

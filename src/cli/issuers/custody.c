@@ -101,7 +101,7 @@ enum code custody_wanted(const struct cli_args *a, const struct ca_view *v,
 	    .hsm = hsm != NULL ? strcmp(hsm, "yes") == 0 : was->hsm};
 	memcpy(out->clusters, was->clusters, sizeof(out->clusters));
 	if (hsm != NULL && !out->hsm && strcmp(hsm, "no") != 0)
-		return cli_usage(e, "--hsm %.20s: expected yes or no", hsm);
+		return cli_usage(e, "--hsm %s: expected yes or no", hsm);
 	if (hsm != NULL || holders != NULL)
 		rc = ca_level_check(v->level, CA_LEVEL_1_2,
 		    hsm != NULL ? "--hsm" : "--holders", e);

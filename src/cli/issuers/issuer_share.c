@@ -167,7 +167,7 @@ enum code issuer_share_run(struct cli_args *a, struct err *e)
 	enum code rc;
 
 	if (word != NULL && kind != CA_KEY_P256 && kind != CA_KEY_P384)
-		return cli_usage(e, "--key %.20s: expected p256 or p384", word);
+		return cli_usage(e, "--key %s: expected p256 or p384", word);
 	if ((rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
 	    (rc = is_there(s, &kind, &there, e)) != E_OK ||
 	    (rc = custody_is_due(s, &due, e)) != E_OK)

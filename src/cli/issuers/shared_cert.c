@@ -86,8 +86,7 @@ static enum code read_exclusion(const struct cli_args *a,
 		*out = SHARED_EXCLUDES_NOTHING;
 	else if (word != NULL && strcmp(word, "names") != 0)
 		return cli_usage(e,
-		    "--exclude-nodes %.20s: expected yes or no, or names",
-		    word);
+		    "--exclude-nodes %s: expected yes or no, or names", word);
 	return E_OK;
 }
 
@@ -176,7 +175,7 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 	if (rc == E_OK)
 		return E_OK;
 	return err_set(e, rc,
-	    "%.240s; lower the profile's --ttl-max to 6d, or widen the issuer "
+	    "%s; lower the profile's --ttl-max to 6d, or widen the issuer "
 	    "with quorate issuer share --permit or --exclude-nodes %s",
 	    why.text,
 	    shared_exclusion_of(cert) == SHARED_EXCLUDES_ALL

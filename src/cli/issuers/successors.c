@@ -459,7 +459,7 @@ static enum code take_kind(
 		return E_OK;
 	*kind = words_bit(key_words, span_str(word));
 	if (*kind == 0)
-		return cli_usage(e, "--key %.20s: expected %s", word,
+		return cli_usage(e, "--key %s: expected %s", word,
 		    words_text(key_words, UINT32_MAX, all));
 	if ((*kind & CA_KEYS_NOT_FOR_ISTIO) != 0 &&
 	    !cli_flag(a, "--not-for-istio"))
@@ -553,8 +553,7 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 		rc = view_check_name(view, "clusters", cluster, e);
 	if (rc == E_OK && n == 0)
 		rc = err_set(e, E_NOTFOUND,
-		    "no issuing node found%s%.63s (`" LOOK
-		    "` shows the issuers)",
+		    "no issuing node found%s%s (`" LOOK "` shows the issuers)",
 		    cluster == NULL ? "" : " in cluster ",
 		    cluster == NULL ? "" : cluster);
 	if (rc == E_OK && (w.kind & CA_KEYS_NOT_FOR_ISTIO) != 0)

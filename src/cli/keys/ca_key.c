@@ -20,7 +20,7 @@ static enum code take_kind(
 	*kind = words_bit(key_words, span_str(word)) & CA_ROOT_KINDS_NEW;
 	if (*kind == 0)
 		return cli_usage(e,
-		    "--key \"%.20s\" is not a type of root key; write p256, "
+		    "--key \"%s\" is not a type of root key; write p256, "
 		    "p384, rsa3072 or rsa4096",
 		    word);
 	snprintf(what, sizeof(what), "--key %s", word);

@@ -96,7 +96,7 @@ enum code key_uri_take_operator(
 				       : unknown(option, e);
 	if (rc == E_OK && pki_key_kind(out->key) != CA_KEY_P256)
 		return err_set(e, E_INVAL,
-		    "%.110s is not P-256, as an operator's key must be; create "
+		    "%s is not P-256, as an operator's key must be; create "
 		    "another",
 		    uri);
 	return rc;

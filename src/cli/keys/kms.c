@@ -46,8 +46,8 @@ static enum code name_call(
     const struct kms_key *k, const char *verb, enum code rc, struct err *e)
 {
 	return rc == E_OK ? rc
-			  : err_wrap(e, rc, "%.60s %s %.110s",
-				kms_program(k->uri), verb, k->uri);
+			  : err_wrap(e, rc, "%s %s %s", kms_program(k->uri),
+				verb, k->uri);
 }
 
 /* ---- Signing ---- */
@@ -211,7 +211,7 @@ enum code kms_open(struct span file, EVP_PKEY **out, struct err *e)
 		rc = ask_key(k, &now, e);
 	if (rc == E_OK && !span_eq(buf_span(&now), buf_span(&k->spki)))
 		rc = err_set(e, E_CONFLICT,
-		    "%.110s is no longer the pinned key; check the account, or "
+		    "%s is no longer the pinned key; check the account, or "
 		    "name the original key and version in the key file's "
 		    "first line",
 		    k->uri);

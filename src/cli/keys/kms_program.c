@@ -142,7 +142,7 @@ static enum code collect(struct child *c, struct buf *out, struct err *e)
 		relay_errors(c);
 		if (c->pid != 0 && clock_mono_ms() - since_ms > c->limit_ms)
 			return err_set(e, E_UNAVAILABLE,
-			    "it did not finish in %.20s and was stopped; check "
+			    "it did not finish in %s and was stopped; check "
 			    "the connection to the KMS, or raise "
 			    "QUORATE_KMS_TIMEOUT",
 			    c->limit);
@@ -219,7 +219,7 @@ enum code kms_program_run(
 
 	if (!duration_read(span_str(c.limit), &c.limit_ms) || c.limit_ms == 0)
 		return err_set(e, E_INVAL,
-		    "QUORATE_KMS_TIMEOUT \"%.20s\" is not a positive duration; "
+		    "QUORATE_KMS_TIMEOUT \"%s\" is not a positive duration; "
 		    "write 30s or 5m",
 		    c.limit);
 	if (platform_pipe(c.output) != 0 ||

@@ -125,7 +125,7 @@ static enum code kit_open(struct err *e)
 	    find_function(library, "p11_kit_message", (void *)&kit.message))
 		return E_OK;
 	return err_set(e, E_NOTFOUND,
-	    "p11-kit is needed to find the HSM's module (%.120s); install it, "
+	    "p11-kit is needed to find the HSM's module (%s); install it, "
 	    "or add ?module-path=/PATH/TO/MODULE.so to the URI",
 	    dlerror());
 }

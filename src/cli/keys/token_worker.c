@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/shown.h"
 #include "cli/keys/pkcs11.h"
 
 #define LAST_KEY (FAR_OWN_KEYS - 1)
@@ -214,7 +215,7 @@ static bool tell(int fd, struct far_answer *a, enum code rc, struct err *e)
 {
 	a->code = rc;
 	if (rc != E_OK)
-		(void)snprintf(a->why, sizeof(a->why), "%.199s", e->text);
+		text_fit(a->why, sizeof(a->why), "%s", e->text);
 	return write(fd, a, sizeof(*a)) == sizeof(*a);
 }
 

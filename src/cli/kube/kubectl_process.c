@@ -221,7 +221,7 @@ static enum code spawn(struct kubectl_process *p, int fd[STREAMS],
 	    (!duration_read(span_str(limit), &limit_ms) || limit_ms == 0))
 		return err_set(e, E_INVAL,
 		    LIMIT_VARIABLE
-		    " \"%.20s\" is not a positive duration; write 30s or 5m",
+		    " \"%s\" is not a positive duration; write 30s or 5m",
 		    limit);
 	signal(SIGCHLD, SIG_DFL); /* if it is ignored, there is no status */
 	pid = fork();

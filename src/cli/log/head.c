@@ -1,6 +1,7 @@
 /* quorate head: the signed tree head of the log. */
 #include <string.h>
 
+#include "base/shown.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "json/json.h"
@@ -48,7 +49,7 @@ static enum code check(struct session *s, json_t *head, struct err *e)
 			    (unsigned long long)newest.head.index, signers,
 			    voters);
 		} else if (why.code != E_STALE) /* the next one soon */
-			snprintf(text, sizeof(text), "BAD: %.180s", why.text);
+			text_fit(text, sizeof(text), "BAD: %s", why.text);
 	}
 	json_object_set_new(head, "checked", json_string(text));
 	return rc;

@@ -81,7 +81,7 @@ static enum code role_bit(struct span name, uint32_t *roles, struct err *e)
 			return E_OK;
 		}
 	return cli_usage(e, "--role %.*s: expected admin, revoker or auditor",
-	    (int)(name.len > 40 ? 40 : name.len), (const char *)name.p);
+	    SPAN_ARG(name));
 }
 
 static enum code take_roles(
@@ -113,7 +113,7 @@ static enum code take_place(
 	for (*out = PLACE_FILE; *out <= PLACE_KMS; (*out)++)
 		if (strcmp(word, key_place_word(*out)) == 0)
 			return E_OK;
-	return cli_usage(e, "--kept-in %.40s: expected file, hsm or kms", word);
+	return cli_usage(e, "--kept-in %s: expected file, hsm or kms", word);
 }
 
 /* The key of a folder that is there: that of a command whose outcome nobody

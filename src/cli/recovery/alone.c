@@ -48,7 +48,7 @@ static enum code check_cluster(const struct lost *l, struct err *e)
 		recovery_check_survivor(&l->recovery, l->s, &why) == E_OK))
 		return E_OK;
 	return err_set(e, E_DENIED,
-	    "%.300s. Recover there; or make sure that its node is stopped for "
+	    "%s. Recover there; or make sure that its node is stopped for "
 	    "good, and add --force",
 	    why.text);
 }

@@ -186,7 +186,7 @@ static enum code copy_journal(
 	if (!datadir_has(dir, DATADIR_JOURNAL) &&
 	    !(crls && datadir_has(dir, DATADIR_OFFLINE_CRLS)))
 		return err_set(e, E_NOTFOUND,
-		    "there is no %.200s/" DATADIR_JOURNAL
+		    "there is no %s/" DATADIR_JOURNAL
 		    ": the node has nothing to submit",
 		    dir);
 	return file_copy_write(
@@ -269,7 +269,7 @@ enum code disk_run(const char *dir, struct disk_call *c, struct err *e)
 		o++;
 	if (o->name == NULL || (o->reads && c->in == NULL))
 		return err_set(e, E_UNSUPPORTED,
-		    "cannot run the recovery step \"%.40s\"; use the same "
+		    "cannot run the recovery step \"%s\"; use the same "
 		    "release of quorate as the node's image",
 		    c->operation);
 	c->reply = NULL;

@@ -116,7 +116,7 @@ enum code disk_adopt_copy(const char *dir, struct disk_call *c, struct err *e)
 		return rc;
 	if (fs_is_absent(dir))
 		return err_set(
-		    e, E_NOTFOUND, "%.300s does not contain a node's log", dir);
+		    e, E_NOTFOUND, "%s does not contain a node's log", dir);
 	datadir_remove(incoming);
 	rc = file_copy_read(c->in, incoming, FILE_COPY_LOG, e);
 	if (rc == E_OK)

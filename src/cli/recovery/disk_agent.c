@@ -146,8 +146,8 @@ static void scratch_name(char out[PATH_MAX])
 static enum code no_scratch(const char *path, struct err *e)
 {
 	return err_set(e, E_IO,
-	    "cannot create %.200s: %s; set TMPDIR to a writable directory",
-	    path, strerror(errno));
+	    "cannot create %s: %s; set TMPDIR to a writable directory", path,
+	    strerror(errno));
 }
 
 enum code disk_scratch(FILE **out, struct err *e)

@@ -232,7 +232,7 @@ enum code submission_verdict(const struct submission *w, struct err *e)
 {
 	if (w->refused > 0)
 		return err_set(e, E_CONFLICT,
-		    "the log refused %llu certificates; the first: %.200s",
+		    "the log refused %llu certificates; the first: %s",
 		    (unsigned long long)w->refused, w->why.text);
 	if (w->damaged)
 		return err_set(e, E_CORRUPT,
@@ -240,7 +240,7 @@ enum code submission_verdict(const struct submission *w, struct err *e)
 		    "node's certificates: revoke its issuer");
 	if (w->crls_refused > 0)
 		return err_set(e, E_CONFLICT,
-		    "an offline CRL was refused, so revoke its issuer: %.200s",
+		    "an offline CRL was refused, so revoke its issuer: %s",
 		    w->crl_why.text);
 	return E_OK;
 }

@@ -145,7 +145,7 @@ static enum code check_running(const json_t *pod, struct err *e)
 		return E_STALE;
 	return err_set(e, E_UNSUPPORTED,
 	    "the recovery pod ended at once: it needs an image of quorate "
-	    "1.1.0 or later, and has %.150s; upgrade the Helm release first",
+	    "1.1.0 or later, and has %s; upgrade the Helm release first",
 	    output_string(
 		json_array_get(member(pod, "spec", "containers"), 0), "image"));
 }
@@ -314,7 +314,7 @@ enum code recovery_pod_end(
 		rc = scale(k, true, e);
 	if (rc != E_OK)
 		return err_wrap(e, rc,
-		    "cannot clean up in context %.60s%s; run the command again",
+		    "cannot clean up in context %s%s; run the command again",
 		    k->kubectl.context,
 		    restarts ? ", so the node may still be stopped" : "");
 	if (restarts)

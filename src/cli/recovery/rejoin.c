@@ -111,7 +111,7 @@ static enum code check_address(
 	}
 	return err_set(e, E_CONFLICT,
 	    "node %llu of cluster %s is a member, but this release has "
-	    "another address, %.80s. If it has the replaced node, scale it to "
+	    "another address, %s. If it has the replaced node, scale it to "
 	    "zero and run quorate journal submit; if it has the member, add "
 	    "--force",
 	    (unsigned long long)n->id, w->cluster, host);
@@ -128,7 +128,7 @@ static enum code check_prefix(const struct rejoining *w, struct err *e)
 	if (output_string(w->facts, "unreadable")[0] != '\0')
 		return err_set(e, E_CONFLICT,
 		    "this node's log cannot be compared with the members' "
-		    "(%.200s); add --force to give it up",
+		    "(%s); add --force to give it up",
 		    output_string(w->facts, "unreadable"));
 	(void)snprintf(path, sizeof(path), "/v1/past?size=%llu",
 	    (unsigned long long)output_number(w->facts, "tree_size"));
@@ -173,11 +173,11 @@ static enum code check_removed(struct rejoining *w, uint64_t id, struct err *e)
 	sha256_of(ours, w->view->genesis_raw);
 	if (memcmp(ours, its, sizeof(ours)) != 0)
 		return err_set(e, E_CONFLICT,
-		    "%.200s belongs to another trust domain; check --identity",
+		    "%s belongs to another trust domain; check --identity",
 		    w->dir);
 	if (n == NULL || !n->removed)
 		return err_set(e, E_CONFLICT,
-		    "%.200s belongs to node %llu, which this log has not "
+		    "%s belongs to node %llu, which this log has not "
 		    "removed; see docs/how-to/replace-node.md",
 		    w->dir, (unsigned long long)id);
 	if (fact(w, "runs"))
@@ -257,7 +257,7 @@ static enum code make_room(struct rejoining *w, struct err *e)
 		return retire(w, output_number(w->facts, "node"), e);
 	if (!w->volume.in_cluster)
 		return err_set(e, E_NOTFOUND,
-		    "%.200s is not a removed node's data directory; for a new "
+		    "%s is not a removed node's data directory; for a new "
 		    "one, see docs/how-to/replace-node.md",
 		    w->dir);
 	(void)fputs("The volume has no node's data, so there is no journal to "

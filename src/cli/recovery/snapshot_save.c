@@ -188,7 +188,7 @@ static enum code check(struct saving *w, struct err *e)
 		   ? rc
 		   : err_set(e, E_DENIED,
 			 "the downloaded log does not match the tree head that "
-			 "a majority signed (%.100s): a node is compromised or "
+			 "a majority signed (%s): a node is compromised or "
 			 "its disk is corrupt; run `quorate head --all`",
 			 why.text);
 }

@@ -46,14 +46,14 @@ static enum code values_check(const struct cli_args *a, struct err *e)
 	if (anchor != NULL && strcmp(anchor, "corporate") != 0 &&
 	    strcmp(anchor, "own") != 0)
 		return cli_usage(
-		    e, "--anchor \"%.20s\": write corporate or own", anchor);
+		    e, "--anchor \"%s\": write corporate or own", anchor);
 	for (size_t i = 0; (url = cli_nth(a, "--crl-url", i)) != NULL; i++) {
 		if (url_spelling_check("--crl-url", span_str(url), &why) !=
 		    E_OK)
 			return cli_usage(e, "%s", why.text);
 		if (strcmp(url, URL_DEFAULT) != 0 && !is_http(span_str(url)))
 			return cli_usage(e,
-			    "--crl-url \"%.100s\": write an http:// or "
+			    "--crl-url \"%s\": write an http:// or "
 			    "https:// URL of at most %d characters, or "
 			    "`" URL_DEFAULT "`",
 			    url, CA_UPSTREAM_URL_MAX);
@@ -396,7 +396,7 @@ static void suggest_own_anchor(
 	    check_profiles(&own, f->view, &why) == E_OK &&
 	    check_names(&own, f, &ignored, &why) == E_OK)
 		err_set(e, refusal.code,
-		    "%.350s. The chain works as it is with --anchor own",
+		    "%s. The chain works as it is with --anchor own",
 		    refusal.text);
 	buf_free(&ignored);
 }

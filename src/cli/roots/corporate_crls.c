@@ -25,7 +25,7 @@ static enum code examine(
 		    ca_crl_in_force(&f, c->offer.now_s, &one) == E_OK)
 			return E_OK;
 		if (f.same_name)
-			err_set(why, one.code, "it is ignored, because %.300s",
+			err_set(why, one.code, "it is ignored, because %s",
 			    one.text);
 	}
 	return why->code;

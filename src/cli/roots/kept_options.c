@@ -118,15 +118,15 @@ static enum code add_value(json_t *values, const struct cli_option *o,
 	if ((traits & NAMED) != 0) {
 		if (equals == NULL || equals == value || equals[1] == '\0' ||
 		    equals - value > CA_NAME_MAX)
-			return cli_usage(e, "%s \"%.60s\": expected %s",
-			    o->name, value, o->arg);
+			return cli_usage(e, "%s \"%s\": expected %s", o->name,
+			    value, o->arg);
 		path = equals + 1;
 	}
 	if (traits == PATH && path[0] == '\0')
 		return cli_usage(e, "%s needs a directory", o->name);
 	if (path[0] == '~' && (traits & ON_HOST) == 0)
 		return cli_usage(e,
-		    "%s \"%.60s\": the shell has not expanded ~; write $HOME "
+		    "%s \"%s\": the shell has not expanded ~; write $HOME "
 		    "instead",
 		    o->name, value);
 	if (path[0] != '\0')

@@ -126,7 +126,7 @@ enum code newest_head_check(
 
 	if (read_file(s).tree_size == 0 && datadir_has(s->dir, NEWEST_HEAD))
 		return err_set(e, E_CONFLICT,
-		    "%.120s/" NEWEST_HEAD " cannot be read, so it is not known "
+		    "%s/" NEWEST_HEAD " cannot be read, so it is not known "
 		    "whether the volume of node %llu is an earlier copy that "
 		    "lacks revocations",
 		    s->dir, (unsigned long long)output_number(status, "id"));

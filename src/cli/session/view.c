@@ -60,7 +60,7 @@ static enum code nobody(const json_t *rows, const char *field, const char *what,
 		near_try(&n, output_string(row, field));
 	}
 	return err_set(e, E_NOTFOUND,
-	    "there is no %s %.80s%s `quorate %s list` shows them", what, word,
+	    "there is no %s %s%s `quorate %s list` shows them", what, word,
 	    n.best != NULL ? near_hint(&n, hint) : ":",
 	    strcmp(what, "node") == 0 ? "member" : what);
 }
@@ -151,7 +151,7 @@ enum code view_issuers(json_t *view, const char *word, const char *state,
 		if (state[0] != '\0' && of != NULL &&
 		    !json_equal(of, json_object_get(row, "node")))
 			return err_set(e, E_CONFLICT,
-			    "issuers of several nodes are named %.63s: add "
+			    "issuers of several nodes are named %s: add "
 			    "--node ID (`quorate issuer list` shows it)",
 			    word);
 		of = json_object_get(row, "node");
@@ -160,14 +160,14 @@ enum code view_issuers(json_t *view, const char *word, const char *state,
 	}
 	if (json_array_size(out) == 0 && node != 0)
 		return err_set(e, E_NOTFOUND,
-		    "node %llu has no issuer %.63s that can be %s (see "
+		    "node %llu has no issuer %s that can be %s (see "
 		    "`quorate issuer list`)",
 		    (unsigned long long)node, word, state);
 	if (json_array_size(out) > 0)
 		return E_OK;
 	return output_find(issuers, "name", word) != NULL
 		   ? err_set(e, E_NOTFOUND,
-			 "there is no issuer %.63s that can still be %s (see "
+			 "there is no issuer %s that can still be %s (see "
 			 "`quorate issuer list`)",
 			 word, state)
 		   : nobody(issuers, "name", "issuer", word, e);

@@ -15,7 +15,7 @@ enum code cli_number(const char *text, uint64_t *out, struct err *e)
 	errno = 0;
 	*out = strtoull(text, &end, 10);
 	if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0)
-		return cli_usage(e, "\"%.40s\" is not a whole number", text);
+		return cli_usage(e, "\"%s\" is not a whole number", text);
 	return E_OK;
 }
 
@@ -45,7 +45,7 @@ enum code cli_duration(const char *text, uint64_t *out_s, struct err *e)
 	if (is_one && ms % 1000 == 0)
 		return E_OK;
 	return cli_usage(e,
-	    "\"%.40s\" is not a duration%s; write, for example, 90s, 15m, "
+	    "\"%s\" is not a duration%s; write, for example, 90s, 15m, "
 	    "1h30m or 7d",
 	    text, is_one ? " of whole seconds" : "");
 }

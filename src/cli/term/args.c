@@ -67,8 +67,7 @@ static enum code no_option(
 	if (a->command != NULL)
 		CLI_EACH_OPTION(o, a->command->options)
 			near_try(&n, o->name);
-	return cli_usage(
-	    e, "unknown option %.60s%s", given, near_hint(&n, hint));
+	return cli_usage(e, "unknown option %s%s", given, near_hint(&n, hint));
 }
 
 static const struct cli_option *option_named(
@@ -147,7 +146,7 @@ static enum code check_text(char *word, struct err *e)
 		word[--len] = '\0';
 	return value_has_control(span_of(word, len))
 		   ? cli_usage(e,
-			 "the argument \"%.60s\" contains a control character",
+			 "the argument \"%s\" contains a control character",
 			 word)
 		   : E_OK;
 }
@@ -166,8 +165,8 @@ static enum code check_repeats(const struct cli_args *a, struct err *e)
 			continue;
 		if (o->kind == CLI_TARGET)
 			return cli_usage(e,
-			    "%s takes one value, but has \"%.60s\" and "
-			    "\"%.60s\"; keep one, or run the command for each",
+			    "%s takes one value, but has \"%s\" and "
+			    "\"%s\"; keep one, or run the command for each",
 			    name, value, last);
 		if (a->err != NULL)
 			fprintf(a->err,
@@ -208,7 +207,7 @@ static enum code check_operands(const struct cli_args *a, struct err *e)
 		return cli_usage(e,
 		    "--identity takes an operator directory, not a "
 		    "workload; to list that workload's certificates: "
-		    "quorate cert find %.170s",
+		    "quorate cert find %s",
 		    dir);
 	if (a->operands_n < c->least)
 		return cli_usage(e, "%s%s%s needs %s", c->family,
@@ -216,7 +215,7 @@ static enum code check_operands(const struct cli_args *a, struct err *e)
 		    c->operands);
 	if (a->operands_n > c->most)
 		return cli_usage(
-		    e, "unexpected argument \"%.60s\"", a->operands[c->most]);
+		    e, "unexpected argument \"%s\"", a->operands[c->most]);
 	return E_OK;
 }
 
@@ -328,7 +327,7 @@ enum code cli_form(struct cli_args *a, bool pem, struct err *e)
 	else if (pem && strcmp(v, "pem") == 0)
 		a->form = FORM_PEM;
 	else
-		return cli_usage(e, "-o %.20s: expected table%s json", v,
+		return cli_usage(e, "-o %s: expected table%s json", v,
 		    pem ? ", pem or" : " or");
 	return E_OK;
 }

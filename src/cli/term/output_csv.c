@@ -14,8 +14,8 @@ enum code output_csv_form(struct cli_args *a, bool pem, struct err *e)
 	}
 	return cli_form(a, pem, &(struct err){0}) == E_OK
 		   ? E_OK
-		   : cli_usage(e, "-o %.20s: expected table, %scsv or json",
-			 form, pem ? "pem, " : "");
+		   : cli_usage(e, "-o %s: expected table, %scsv or json", form,
+			 pem ? "pem, " : "");
 }
 
 enum code output_csv_rows(

@@ -36,6 +36,5 @@ enum code reason_parse(const char *text, enum ca_reason *out, struct err *e)
 			*out = reasons[i].reason;
 			return E_OK;
 		}
-	return cli_usage(
-	    e, "--reason %.30s: expected one of " REASON_HELP, text);
+	return cli_usage(e, "--reason %s: expected one of " REASON_HELP, text);
 }

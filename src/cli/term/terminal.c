@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/shown.h"
 #include "base/unicode.h"
 
 #define ROOM 80
@@ -129,6 +130,6 @@ void terminal_asks(const char *server, unsigned ms)
 		return;
 	}
 	asked = ms >= PATIENCE_MS;
-	snprintf(what, sizeof(what), "%.300s has not answered", server);
+	text_fit(what, sizeof(what), "%s has not answered", server);
 	tell(what, ms);
 }

@@ -51,7 +51,7 @@ static enum code name_file(
 
 static enum code file_failed(const struct file *f, struct err *e)
 {
-	return err_set(e, E_IO, "%.300s: %s", f->path, strerror(errno));
+	return err_set(e, E_IO, "%s: %s", f->path, strerror(errno));
 }
 
 static void file_close(struct file *f)
@@ -93,8 +93,8 @@ static enum code put_blocks(FILE *out, const struct file *f, struct err *e)
 		if (n < 0)
 			return file_failed(f, e);
 		if (n == 0)
-			return err_set(e, E_IO,
-			    "%.300s changed while it was copied", f->path);
+			return err_set(
+			    e, E_IO, "%s changed while it was copied", f->path);
 		if (block[0] != 0 ||
 		    memcmp(block, block + 1, (size_t)n - 1) != 0) {
 			put_frame(out, at, (uint32_t)n);

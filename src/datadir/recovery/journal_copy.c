@@ -27,12 +27,12 @@ static enum code find_file(const char *path, char out[PATH_MAX], struct err *e)
 		return S_ISREG(st.st_mode)
 			   ? E_OK
 			   : err_set(e, E_INVAL,
-				 "%.200s is not a regular file: save the "
+				 "%s is not a regular file: save the "
 				 "journal to one first",
 				 out);
 	if (is_dir && fs_is_absent(out))
 		return err_set(e, E_NOTFOUND,
-		    "there is no %.200s: if this is the node's data directory, "
+		    "there is no %s: if this is the node's data directory, "
 		    "it has nothing to submit",
 		    out);
 	return fs_error(e, "cannot read", out);
@@ -51,7 +51,7 @@ enum code journal_copy_walk(const char *path, journal_copy_fn *fn, void *arg,
 	*damaged = journal_is_damaged(j);
 	if (journal_count(j) == 0)
 		rc = err_set(e, E_INVAL,
-		    "%.200s has no journal record: give the node's data "
+		    "%s has no journal record: give the node's data "
 		    "directory, or its " DATADIR_JOURNAL,
 		    file);
 	for (size_t at = 0; rc == E_OK && at < journal_count(j); at++) {

@@ -16,8 +16,7 @@ enum code removed_path(char out[PATH_MAX], const char *dir, struct err *e)
 
 	if (lstat(dir, &st) == 0 && S_ISLNK(st.st_mode))
 		return err_set(e, E_INVAL,
-		    "%.200s is a symbolic link; give the directory itself",
-		    dir);
+		    "%s is a symbolic link; give the directory itself", dir);
 	return stage_name(out, dir, STAGE_REMOVED, e);
 }
 
@@ -162,7 +161,7 @@ enum code removed_set_aside(
 	if (rc == E_OK &&
 	    (running || !datadir_is_approved(dir) || bytes != journal_bytes))
 		rc = err_set(e, E_CONFLICT,
-		    "%.200s was used while its journal was submitted; keep "
+		    "%s was used while its journal was submitted; keep "
 		    "the node stopped, and run the command again",
 		    dir);
 	if (rc == E_OK)

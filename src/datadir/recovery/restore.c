@@ -70,8 +70,8 @@ static enum code check_free(const char *dir, struct err *e)
 	    datadir_joined(dir, &j, NULL) != E_OK)
 		return rc;
 	return err_set(e, rc,
-	    "%.60s already exists and holds a node of cluster %.30s at "
-	    "%.60s:%u; nothing was changed. If an interrupted restore created "
+	    "%s already exists and holds a node of cluster %s at "
+	    "%s:%u; nothing was changed. If an interrupted restore created "
 	    "it, put that address in the file servers, and go on at "
 	    "docs/runbooks/disaster-recovery.md#afterwards. Otherwise use "
 	    "recover --alone, or remove it",
@@ -331,8 +331,8 @@ enum code restore_resume(
 	if (rc == E_OK && (strcmp(j.cluster, c->cluster) != 0 ||
 			      strcmp(j.mesh_address, c->mesh_address) != 0))
 		return err_set(e, E_CONFLICT,
-		    "the pending restore is for a node of cluster %s at %.80s, "
-		    "not of cluster %s at %.80s: give the same options as "
+		    "the pending restore is for a node of cluster %s at %s, "
+		    "not of cluster %s at %s: give the same options as "
 		    "before, or start again without --approval",
 		    j.cluster, j.mesh_address, c->cluster, c->mesh_address);
 	return rc;

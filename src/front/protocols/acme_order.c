@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/network.h"
+#include "base/shown.h"
 #include "base/text.h"
 #include "base/thread.h"
 #include "ca/apply/shared.h"
@@ -373,7 +374,7 @@ static enum code probed(struct exchange *x, struct err *e)
 	c->prober->busy = false;
 	if (c->failed.code != E_OK) {
 		a.proof |= CA_PROOF_FAILED;
-		snprintf(c->why, sizeof(c->why), "%s %.180s",
+		text_fit(c->why, sizeof(c->why), "%s %s",
 		    c->failed.code == E_NOTFOUND      ? "dns"
 		    : c->failed.code == E_UNAVAILABLE ? "connection"
 						      : "unauthorized",

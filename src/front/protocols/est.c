@@ -183,8 +183,7 @@ static enum code reenroll(struct exchange *x, struct err *e)
 	}
 	rc = enroll(x, e);
 	return rc == E_UNAUTH && x->knock->authorization.len == 0
-		   ? err_set(
-			 e, rc, "%.200s, and no password was sent", why.text)
+		   ? err_set(e, rc, "%s, and no password was sent", why.text)
 		   : rc;
 }
 

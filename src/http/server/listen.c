@@ -54,12 +54,11 @@ enum code listen_on(
 	*fd = -1;
 	if (getaddrinfo(ip, service, &hints, &a) != 0)
 		return err_set(
-		    e, E_INVAL, "listen: %.64s is not an IP address", ip);
+		    e, E_INVAL, "listen: %s is not an IP address", ip);
 	*fd = bound_socket(a, share);
 	freeaddrinfo(a);
 	if (*fd >= 0)
 		return E_OK;
 	return err_set(e, errno == EADDRINUSE ? E_EXISTS : E_IO,
-	    "listening on %.64s port %u: %s", ip, (unsigned)port,
-	    strerror(errno));
+	    "listening on %s port %u: %s", ip, (unsigned)port, strerror(errno));
 }

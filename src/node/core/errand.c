@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 #include "base/thread.h"
 
 #define LAST_MS 2000
@@ -15,7 +16,7 @@ static void set_alarm(struct errand *r, const char *why)
 	else if (r->alarm[0] != '\0' && why[0] == '\0')
 		log_event(EV_outside_back, "was=\"%s\"", r->alarm);
 	pthread_mutex_lock(&r->lock);
-	snprintf(r->alarm, sizeof(r->alarm), "%.319s", why);
+	text_fit(r->alarm, sizeof(r->alarm), "%s", why);
 	metric_set(r->failing, why[0] != '\0');
 	pthread_mutex_unlock(&r->lock);
 }

@@ -24,7 +24,7 @@ struct errand {
 	pthread_t thread;
 	sem_t wake, ended;
 	pthread_mutex_t lock;
-	char alarm[320]; /* under lock; empty: none */
+	char alarm[ERR_TEXT_MAX]; /* under lock; empty: none */
 };
 
 /* All by the node loop.  One that was never started has no alarm, and stops. */

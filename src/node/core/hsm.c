@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 
 /* Istio's agent would spend its five attempts in 1.5 s, before a load balancer
  * has noticed.  And a lost session is back sooner than that. */
@@ -23,7 +24,7 @@ static void note(struct hsm *h, enum code rc, const char *why)
 		h->since_ms = clock_mono_ms();
 	h->failed = failed;
 	h->missed |= rc != E_OK;
-	(void)snprintf(h->why, sizeof(h->why), "%.199s", rc == E_OK ? "" : why);
+	text_fit(h->why, sizeof(h->why), "%s", rc == E_OK ? "" : why);
 }
 
 bool hsm_is_used(const struct node *n)

@@ -14,6 +14,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
 #include "ca/model/endpoint.h"
@@ -317,7 +318,7 @@ static void look(struct node *n, enum front_profile profile, uint64_t port)
 	if (p->problem[0] == '\0')
 		log_event(EV_bundle_endpoint_failed, "profile=%s why=\"%s\"",
 		    p->profile, e.text);
-	(void)snprintf(p->problem, sizeof(p->problem), "%.255s", e.text);
+	text_fit(p->problem, sizeof(p->problem), "%s", e.text);
 }
 
 void endpoints_check(struct node *n)

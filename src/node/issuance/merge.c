@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 
 #define RETRY_MS 200
 #define MARK_AGAIN_MS 10000
@@ -18,11 +19,10 @@ static void note_refusal(struct node *n, const struct front_applied *r)
 	char why[sizeof(n->offline.lost)];
 
 	if (!n->merge.is_revocation) {
-		snprintf(
-		    why, sizeof(why), "the log refused one: %.170s", r->why);
+		text_fit(why, sizeof(why), "the log refused one: %s", r->why);
 		offline_lose(n, why);
 	} else if (r->outcome != CA_REPLAYED) {
-		(void)snprintf(why, sizeof(why), "%s%.160s",
+		text_fit(why, sizeof(why), "%s%s",
 		    n->merge.is_lift ? "it was the lift of a block: " : "",
 		    r->why);
 		offline_refuse(n, why);

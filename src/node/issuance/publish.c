@@ -17,6 +17,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "base/thread.h"
 #include "front/grpc/sds_stores.h"
 #include "front/public/published.h"
@@ -193,7 +194,7 @@ static enum code read_state(
 static void set_why(struct publisher *p, const char *why)
 {
 	pthread_mutex_lock(&p->lock);
-	snprintf(p->why, sizeof(p->why), "%.150s", why);
+	text_fit(p->why, sizeof(p->why), "%s", why);
 	pthread_mutex_unlock(&p->lock);
 }
 
@@ -510,7 +511,7 @@ bool publish_failing(struct node *n, char *why, size_t size)
 		return false;
 	pthread_mutex_lock(&p->lock);
 	failing = p->why[0] != '\0';
-	snprintf(why, size, "publish.dir is not up to date: %.150s", p->why);
+	text_fit(why, size, "publish.dir is not up to date: %s", p->why);
 	pthread_mutex_unlock(&p->lock);
 	return failing || (n->kube != NULL && kube_alarm(n->kube, why, size));
 }

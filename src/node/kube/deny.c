@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "json/json.h"
 #include "node/core/node.h"
 #include "node/kube/deny_ledger.h"
@@ -44,7 +45,7 @@ struct policy {
 
 struct deny {
 	struct deny_ledger ledger;
-	char alarm[320];
+	char alarm[ERR_TEXT_MAX];
 	size_t n;
 	struct policy all[];
 };
@@ -203,7 +204,7 @@ static void note_alarm(struct deny *d, const struct policy *p, bool overdue)
 		    "drains Envoy's connections; keep the policy out of Git");
 	else if (p->stray != NULL)
 		err_set(&e, E_CONFLICT,
-		    "the log has no block for %.120s; revoke it again, and "
+		    "the log has no block for %s; revoke it again, and "
 		    "lift that to remove the rule",
 		    p->stray);
 	else if (p->late != NULL)
@@ -217,7 +218,7 @@ static void note_alarm(struct deny *d, const struct policy *p, bool overdue)
 		return;
 	err_wrap(&e, E_UNAVAILABLE, "deny policy %s/%s in cluster %s", p->at.ns,
 	    p->at.name, p->at.cluster);
-	(void)snprintf(d->alarm, sizeof(d->alarm), "%.319s", e.text);
+	text_fit(d->alarm, sizeof(d->alarm), "%s", e.text);
 }
 
 static enum code follow(struct node *n, struct err *e)

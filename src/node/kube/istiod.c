@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 #include "json/json.h"
 
 #define RETRY_MS 5000
@@ -104,7 +105,7 @@ static void note_failure(struct istiod *i, const struct err *e)
 {
 	log_event(EV_istiod_certificate_waits, "code=%s why=\"%s\"",
 	    code_name(e->code), e->text);
-	snprintf(i->refused, sizeof(i->refused), "%.199s", e->text);
+	text_fit(i->refused, sizeof(i->refused), "%s", e->text);
 	i->failures++;
 }
 

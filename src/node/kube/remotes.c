@@ -11,6 +11,7 @@
 #include "auth/jwks.h"
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 #include "ca/model/names.h"
 
 struct remote_cluster {
@@ -218,9 +219,9 @@ bool remotes_alarm(const struct node *n, size_t i, char *out, size_t size)
 	rc = check_all(c, n->view, &e);
 	pthread_mutex_unlock(&c->lock);
 	if (rc != E_OK)
-		snprintf(out, size,
-		    "remote access to cluster %.63s does not work: %.210s",
-		    c->name, e.text);
+		text_fit(out, size,
+		    "remote access to cluster %s does not work: %s", c->name,
+		    e.text);
 	return rc != E_OK;
 }
 

@@ -13,6 +13,7 @@
 #include "auth/jwks.h"
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 
 #define RETRY_MS 10000
 #define ORDER_LIFE_MS 60000
@@ -22,7 +23,7 @@
 static void unread(struct token_keys *t, const char *what, const char *why)
 {
 	pthread_mutex_lock(&t->lock);
-	snprintf(t->unread, sizeof(t->unread), "%s%.135s", what, why);
+	text_fit(t->unread, sizeof(t->unread), "%s%s", what, why);
 	pthread_mutex_unlock(&t->lock);
 }
 
@@ -95,8 +96,8 @@ static void failed(struct node *n, enum code rc, const char *why)
 
 	t->retry_ms = clock_mono_ms() + RETRY_MS;
 	t->failures++;
-	snprintf(t->refused, sizeof(t->refused),
-	    "the API server's keys could not be logged: %.135s", why);
+	text_fit(t->refused, sizeof(t->refused),
+	    "the API server's keys could not be logged: %s", why);
 	log_event(
 	    EV_token_keys_failed, "code=%s why=\"%s\"", code_name(rc), why);
 }
@@ -176,8 +177,8 @@ static void set_alarm(
 
 	if (cause[0] == '\0')
 		return;
-	snprintf(t->alarm, sizeof(t->alarm),
-	    "%s: %.180s (docs/how-to/service-account-keys.md)",
+	text_fit(t->alarm, sizeof(t->alarm),
+	    "%s: %s (docs/how-to/service-account-keys.md)",
 	    c->keys_n > 0 && ca_keys_hold(n->view, c)
 		? "some service-account signing keys (JWKS) of this cluster "
 		  "may be missing"

@@ -9,6 +9,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 #include "ca/apply/federation.h"
 #include "node/core/node.h"
 #include "node/core/self.h"
@@ -245,7 +246,7 @@ static enum code verdict(const struct bundle_poller *p, struct err *e)
 
 		if (s->stale)
 			return err_set(e, E_UNAVAILABLE,
-			    "the federated bundle of %.80s is stale: %s",
+			    "the federated bundle of %s is stale: %s",
 			    s->trust_domain, s->error);
 	}
 	return E_OK;
@@ -390,7 +391,7 @@ static void check_source(
 	uint64_t good_ms =
 	    s->good_ms > b->changed_ms ? s->good_ms : b->changed_ms;
 
-	snprintf(s->shown.error, sizeof(s->shown.error), "%.239s", why);
+	text_fit(s->shown.error, sizeof(s->shown.error), "%s", why);
 	s->shown.stale = why[0] != '\0' &&
 			 clock_unix_ms() >
 			     good_ms + PATIENCE * interval_ms(p, s->got.hint_s);

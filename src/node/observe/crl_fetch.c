@@ -190,8 +190,7 @@ static void try_url(struct round *r, struct span given)
 		r->good = true;
 	} else if (!r->tried) {
 		r->tried = true;
-		err_set(r->why, why.code, "%.*s: %.300s",
-		    (int)least(url.len, 70), (const char *)url.p, why.text);
+		err_set(r->why, why.code, "%.*s: %s", SPAN_ARG(url), why.text);
 	}
 	buf_free(&url);
 }
@@ -211,7 +210,7 @@ static void tell_unread(
 	pki_cert_summary(l->ca_cert, &ca);
 	err_set(out, E_UNAVAILABLE,
 	    "this node cannot follow the delta CRL of \"%s\", and may notice a "
-	    "revocation late (docs/runbooks/corporate-ca.md): %.200s",
+	    "revocation late (docs/runbooks/corporate-ca.md): %s",
 	    ca.name, why);
 }
 
@@ -379,7 +378,7 @@ static enum code verdict(
 		pki_cert_summary(v->links[i].ca_cert, &ca);
 		rc = err_set(e, E_UNAVAILABLE,
 		    "no node can fetch the CRL of \"%s\" "
-		    "(docs/runbooks/corporate-ca.md): %.260s",
+		    "(docs/runbooks/corporate-ca.md): %s",
 		    ca.name, s->why.text);
 	}
 	atomic_store(&o->fetches_crls, works);

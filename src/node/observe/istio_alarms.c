@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/shown.h"
 #include "ca/model/istiod_names.h"
 #include "json/json.h"
 #include "pki/foreign/ztunnel.h"
@@ -141,14 +142,14 @@ bool istio_alarm_crl(const struct node *n, char *out, size_t size)
 	if (n->view == NULL || !node_serves_ztunnels(n))
 		return false;
 	if (imported_crl_fails(n->view, ztunnel_crl_check, &why))
-		snprintf(out, size,
-		    "ztunnel ignores every revocation, because %.130s: replace "
+		text_fit(out, size,
+		    "ztunnel ignores every revocation, because %s: replace "
 		    "that CRL with quorate root import, and restart ztunnel "
 		    "(docs/how-to/migrate-from-istiod.md)",
 		    why.text);
 	else if (corporate_crl_fails(n->view, ztunnel_crl_check, &why))
-		snprintf(out, size,
-		    "ztunnel ignores every revocation, because %.130s: ask the "
+		text_fit(out, size,
+		    "ztunnel ignores every revocation, because %s: ask the "
 		    "corporate CA for a CRL that it can read, and restart "
 		    "ztunnel (docs/how-to/corporate-root.md)",
 		    why.text);
@@ -165,8 +166,8 @@ void istio_warning_crl(const struct node *n, char *out, size_t size)
 	if (n->view != NULL && node_serves_ztunnels(n) &&
 	    (corporate_crl_fails(n->view, ztunnel_crl_check_future, &why) ||
 		imported_crl_fails(n->view, ztunnel_crl_check_future, &why)))
-		snprintf(out, size,
-		    "%.200s: before you upgrade Istio, ask that CA for a CRL "
+		text_fit(out, size,
+		    "%s: before you upgrade Istio, ask that CA for a CRL "
 		    "with a number",
 		    why.text);
 }

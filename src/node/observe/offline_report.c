@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "json/json.h"
 
 #define RUNBOOK " (docs/runbooks/no-quorum.md)"
@@ -108,16 +109,16 @@ bool offline_alarm(const struct node *n, const struct front_status *s,
 	if (which == 0)
 		return tell_offline(s, out, size);
 	if (which == 1 && o->lost[0] != '\0')
-		snprintf(out, size,
+		text_fit(out, size,
 		    "certificates that this node issued offline cannot be "
 		    "logged, "
 		    "so it signs no more CRLs: revoke its issuer and replace "
-		    "it" RUNBOOK "; %.150s",
+		    "it" RUNBOOK "; %s",
 		    o->lost);
 	else if (which == 2 && o->refused[0] != '\0')
-		snprintf(out, size,
+		text_fit(out, size,
 		    "the log refused a revocation that this node accepted "
-		    "offline: run the command again; %.199s",
+		    "offline: run the command again; %s",
 		    o->refused);
 	else
 		return false;

@@ -283,8 +283,8 @@ static const char *link_faults(struct node *n, const struct front_member *m,
 		    link.fault[0] != '\0')
 			why = link.fault;
 		if (why != NULL)
-			snprintf(out + len, MESH_FAULT_ROOM - len,
-			    "; node %llu: %.300s", (unsigned long long)m[i].id,
+			text_fit(out + len, MESH_FAULT_ROOM - len,
+			    "; node %llu: %s", (unsigned long long)m[i].id,
 			    why);
 	}
 	return out;
@@ -371,7 +371,7 @@ static void one_way_alarms(struct node *n, struct front_status *out)
 			continue;
 		own_alarm(out, ALARM_one_way_link,
 		    "node %llu (%s) reaches this node, but does not hear it: "
-		    "check the route to %.80s, or if it has moved, run quorate "
+		    "check the route to %s, or if it has moved, run quorate "
 		    "member set-address %llu ADDRESS%s",
 		    (unsigned long long)m->id, m->cluster, m->mesh_address,
 		    (unsigned long long)m->id, link_faults(n, m, 1, faults));
@@ -565,7 +565,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		own_alarm(out, ALARM_log_damaged,
 		    "this node's log was damaged: it does not vote until it "
 		    "has fetched the lost entries from its peers "
-		    "(docs/runbooks/corruption.md); found: %.90s",
+		    "(docs/runbooks/corruption.md); found: %s",
 		    store_repairing(n->store));
 	}
 	corporate_alarms(held_crls_newest(n), out);

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
 #include "ca/query/search.h"
@@ -190,9 +191,9 @@ void unlisted_check(struct node *n)
 			continue;
 		if (unlisted_count(n, &(struct unlisted_filter){0}, c, &some,
 			&e) != E_OK) {
-			(void)snprintf(w->alarm, sizeof(w->alarm),
+			text_fit(w->alarm, sizeof(w->alarm),
 			    "cannot check that the CRLs list every revocation: "
-			    "%.200s",
+			    "%s",
 			    e.text);
 			return; /* the gauge keeps its value */
 		}

@@ -222,7 +222,7 @@ static enum code fault(const struct witnesses *all, struct err *e)
 		   ? E_OK
 		   : err_set(e, E_UNAVAILABLE,
 			 "%zu of %zu log witnesses have not cosigned the "
-			 "log; %.80s: %s",
+			 "log; %s: %s",
 			 n, all->each_n, worst->is.key.name, worst->why.text);
 }
 

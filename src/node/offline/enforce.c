@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 #include "ca/apply/restore.h"
 #include "node/core/node.h"
 #include "node/recovery/skip.h"
@@ -177,8 +178,7 @@ void enforce_now(struct node *n)
 	f->retry_ms = rc == E_OK || (rc == E_DENIED && n->offline.since_ms == 0)
 			  ? 0
 			  : clock_mono_ms() + RETRY_MS;
-	(void)snprintf(
-	    f->why, sizeof(f->why), "%.199s", rc == E_OK ? "" : e.text);
+	text_fit(f->why, sizeof(f->why), "%s", rc == E_OK ? "" : e.text);
 }
 
 /* Also after the clock went back.  A node that is catching up will merge soon.

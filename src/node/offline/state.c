@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 
 #define SILENT_MS 1500 /* of a majority */
 
@@ -36,15 +37,13 @@ void offline_lose(struct node *n, const char *why)
 {
 	log_event(EV_journal_lost, "why=\"%s\"", why);
 	if (n->offline.lost[0] == '\0')
-		snprintf(
-		    n->offline.lost, sizeof(n->offline.lost), "%.199s", why);
+		text_fit(n->offline.lost, sizeof(n->offline.lost), "%s", why);
 }
 
 void offline_refuse(struct node *n, const char *why)
 {
 	log_event(EV_late_revocation_refused, "why=\"%s\"", why);
-	(void)snprintf(
-	    n->offline.refused, sizeof(n->offline.refused), "%.199s", why);
+	text_fit(n->offline.refused, sizeof(n->offline.refused), "%s", why);
 }
 
 static enum code load(struct node *n, struct err *e)

@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/shown.h"
 #include "ca/apply/descent.h"
 #include "front/public/published.h"
 
@@ -279,7 +280,7 @@ static enum code apply_change(
 		return err_set(e, rc, "%s", why.text);
 	if (rc == E_INVAL) {
 		r.code = rc;
-		snprintf(r.why, sizeof(r.why), "%.199s", why.text);
+		text_fit(r.why, sizeof(r.why), "%s", why.text);
 	}
 	allowed = r.code == E_OK;
 	if (!allowed)

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/shown.h"
 #include "ca/apply/upgrade.h"
 
 #define SIGN_EVERY_MS 10000 /* well within CA_CONFIRMATION_MS */
@@ -165,8 +166,8 @@ bool level_alarm(
 void level_stop(struct node *n, const struct ca_result *r, const char *why)
 {
 	n->level.unknown = r->unknown_level;
-	snprintf(n->diverged.why, sizeof(n->diverged.why),
-	    "this node has stopped applying the log: %.150s", why);
+	text_fit(n->diverged.why, sizeof(n->diverged.why),
+	    "this node has stopped applying the log: %s", why);
 	log_event(EV_level_unsupported, "index=%llu why=\"%s\"",
 	    (unsigned long long)r->index, why);
 }

@@ -39,7 +39,7 @@ enum code node_sign_tree_head(void *ctx, const struct ca_head *head,
 	enum code rc;
 
 	if (strlen(time) != TREE_HEAD_TIME_LEN)
-		return err_set(e, E_INVAL, "\"%.40s\" is not a time", time);
+		return err_set(e, E_INVAL, "\"%s\" is not a time", time);
 	memcpy(s.head.root, head->root, SHA256_LEN);
 	memcpy(s.head.time, time, TREE_HEAD_TIME_LEN);
 	rc = inbox_call(ctx, ask_signer, &s, e);

@@ -117,8 +117,7 @@ X509 *crl_signers_find(
 		    "\"%.*s\" in these files; add the one whose key signed it"
 		  : "its signature cannot be checked; add the certificate of "
 		    "its issuer, \"%.*s\", to the files",
-	    (int)(name.len < 160 ? name.len : 160),
-	    name.len > 0 ? (const char *)name.p : "");
+	    (int)name.len, name.len > 0 ? (const char *)name.p : "");
 	return NULL;
 }
 

@@ -332,7 +332,7 @@ static enum code check_node(
 		    d->istio.context);
 	if (ca_view_cluster(v, span_str(c->cluster)) == NULL)
 		return err_set(e, E_NOTFOUND,
-		    "cluster %.63s, of the node in context %s, is not in "
+		    "cluster %s, of the node in context %s, is not in "
 		    "the trust domain; add it with quorate issuer approve",
 		    c->cluster, d->istio.context);
 	return E_OK;

@@ -206,7 +206,7 @@ enum code issuer_take_node(
 	if (id == NULL || (cli_number(id, node, e) == E_OK && *node != 0))
 		return E_OK;
 	return cli_usage(
-	    e, "--node %.20s: expected a node's ID (see `" LOOK "`)", id);
+	    e, "--node %s: expected a node's ID (see `" LOOK "`)", id);
 }
 
 static enum code end_issuer(

@@ -61,14 +61,14 @@ static enum code refuse_nobody(
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		if (span_eq_str(v->nodes[i].cluster, o->cluster))
 			return err_set(e, E_NOTFOUND,
-			    "no %snode of cluster %.63s has an issuer that is "
+			    "no %snode of cluster %s has an issuer that is "
 			    "neither revoked nor expired; see `quorate issuer "
 			    "list`",
 			    o->node != 0 ? "such " : "", o->cluster);
 		near_try_span(&n, v->nodes[i].cluster);
 	}
 	return err_set(e, E_NOTFOUND,
-	    "no node is in a cluster %.63s%s `quorate issuer list` shows the "
+	    "no node is in a cluster %s%s `quorate issuer list` shows the "
 	    "issuers",
 	    o->cluster, n.best != NULL ? near_hint(&n, hint) : ":");
 }
@@ -111,8 +111,7 @@ static enum code refuse_no_lift(
 	}
 	if (!known)
 		return refuse_nobody(o, v, e);
-	return err_set(e, E_NOTFOUND,
-	    "no %snode of cluster %.63s is suspended%s",
+	return err_set(e, E_NOTFOUND, "no %snode of cluster %s is suspended%s",
 	    o->node != 0 ? "such " : "", o->cluster,
 	    o->node == 0 && removed
 		? "; for one that was removed, add --node ID"

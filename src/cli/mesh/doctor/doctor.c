@@ -20,7 +20,7 @@ static enum code read_options(
 	json_decref(row);
 	if (f->assumed_version == 0)
 		return cli_usage(e,
-		    "--assume-version %.40s: expected a version of Istio, such "
+		    "--assume-version %s: expected a version of Istio, such "
 		    "as 1.31",
 		    version);
 	return E_OK;
