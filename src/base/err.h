@@ -1,7 +1,7 @@
 /* err.h -- an error code and kinds for machines, and a text for operators.
  * The text is set once, at the fault; each outer layer may prepend what it
  * was doing.  It never holds key material, tokens or passphrases.  No code
- * reads it, which tests/lint/own_text.sh checks. */
+ * reads it, which tests/lint/own_text.py checks. */
 #ifndef QUORATE_BASE_ERR_H
 #define QUORATE_BASE_ERR_H
 

@@ -15,6 +15,7 @@ same "only wait.c sleeps in the command" src/cli/term/wait.c \
 check "the documented code paths exist" tests/lint/way.sh
 check "each failure mode has a test of its alerts" tests/lint/alerts.sh
 check "each log field has one type" tests/lint/log_fields.sh
+check "no code reads or silently cuts our own messages" tests/lint/own_text.py
 check "the manual's links and paths lead somewhere" tests/lint/docs.sh
 check "the reference pages are what the tables give" make -s B="${B#"$ROOT"/}" docs-check
 finish
