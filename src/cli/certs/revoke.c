@@ -68,7 +68,7 @@ static enum code take_machine(const struct cli_args *a, struct session *s,
 	return holders_is_machine(r->what)
 		   ? E_OK
 		   : cli_usage(e,
-			 "--machine %.100s: expected a name as `kubectl get "
+			 "--machine %s: expected a name as `kubectl get "
 			 "nodes` shows it",
 			 machine);
 }

@@ -94,7 +94,7 @@ enum code revoke_deny_guard(
 						     : states_of(s, rule);
 	if ((states & 1U << DENY_MISSING) != 0)
 		return err_set(e, E_DENIED,
-		    "nothing is revoked: %.150s looks like a gateway or "
+		    "nothing is revoked: %s looks like a gateway or "
 		    "another part of Istio, and its deny rule would stop all "
 		    "traffic through it at once; add --force to do that",
 		    rule);

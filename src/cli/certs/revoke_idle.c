@@ -125,7 +125,7 @@ static enum code not_blocked(
 		if (near_letters(typed, output_string(row, "what")) <= 2)
 			near_try(&near, output_string(row, "what"));
 	}
-	return err_set(e, E_NOTFOUND, "%.200s: the %s is not blocked%s", typed,
+	return err_set(e, E_NOTFOUND, "%s: the %s is not blocked%s", typed,
 	    revoke_word(r->by),
 	    near.best != NULL ? near_hint(&near, hint)
 			      : "; see quorate blocked");

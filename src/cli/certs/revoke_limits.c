@@ -31,7 +31,7 @@ enum code revoke_check_pod(struct session *s, struct span uid, struct err *e)
 		return E_OK;
 	machine = output_string(shared, "machine");
 	return err_set(e, E_CONFLICT,
-	    "nothing is revoked: in ambient mode, all pods of %.200s on %.100s "
+	    "nothing is revoked: in ambient mode, all pods of %s on %s "
 	    "share one certificate. Revoke that workload or the --machine, or "
 	    "add --force to revoke it for all of those pods",
 	    output_string(shared, "uri"),

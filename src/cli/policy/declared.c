@@ -24,7 +24,7 @@ static enum code check_text(const char *key, const char *text, struct err *e)
 {
 	return value_has_control(span_str(text)) || strchr(text, '\n') != NULL
 		   ? err_set(e, E_INVAL,
-			 "%.60s: \"%.60s\" contains a line break or a control "
+			 "%s: \"%s\" contains a line break or a control "
 			 "character",
 			 key, text)
 		   : E_OK;
@@ -150,8 +150,8 @@ static enum code check_unit(const struct declared *d,
 	    text[strspn(text, "0")] == '\0')
 		return E_OK;
 	return err_set(e, E_INVAL,
-	    "%s: give the duration a unit, as in %.20sh or %.20ss", o->name + 2,
-	    text, text);
+	    "%s: give the duration a unit, as in %sh or %ss", o->name + 2, text,
+	    text);
 }
 
 static enum code as_option(const struct declared *d,
@@ -173,7 +173,7 @@ static enum code as_option(const struct declared *d,
 		near_try(&near, o->name + 2);
 	}
 	return err_set(
-	    e, E_INVAL, "unknown key %.60s%s", key, near_hint(&near, hint));
+	    e, E_INVAL, "unknown key %s%s", key, near_hint(&near, hint));
 }
 
 /* ---- Policy, clusters, profiles ---- */
@@ -276,7 +276,7 @@ static enum code take_client(struct declared *d, const char *key,
 		    "HEX");
 	if (had != NULL && had->via != CA_VIA_KEY)
 		return err_set(e, E_INVAL,
-		    "client %.70s authenticates with a secret; remove it "
+		    "client %s authenticates with a secret; remove it "
 		    "first with quorate profile dismiss",
 		    key);
 	if (at == CA_LIST_MAX)
@@ -387,7 +387,7 @@ static enum code first_pass(struct declared *d, const char *key,
 		return E_OK;
 	if (strcmp(key, "policy") != 0)
 		return err_set(e, E_INVAL,
-		    "unknown key %.60s: expected policy, clusters or profiles",
+		    "unknown key %s: expected policy, clusters or profiles",
 		    key);
 	if ((rc = begin(d, CA_ADMIN_SET_POLICY, e)) != E_OK)
 		return rc;

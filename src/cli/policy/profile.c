@@ -539,7 +539,7 @@ static enum code no_client(
 	for (size_t i = 0; i < p->clients_n; i++)
 		near_try_span(&near, p->clients[i].name);
 	return err_set(e, E_NOTFOUND,
-	    "profile %.*s has no client %.70s%s `" LOOK "` shows them",
+	    "profile %.*s has no client %s%s `" LOOK "` shows them",
 	    SPAN_ARG(p->name), name,
 	    near.best != NULL ? near_hint(&near, hint) : ":");
 }

@@ -34,7 +34,7 @@ enum code wait_take_timeout(const struct cli_args *a, struct err *e)
 	if (text != NULL &&
 	    (cli_duration(text, &s, e) != E_OK || s == 0 || s > TIMEOUT_MAX_S))
 		return cli_usage(e,
-		    "--timeout %.30s: expected a duration from 1s to 24h, such "
+		    "--timeout %s: expected a duration from 1s to 24h, such "
 		    "as 5m",
 		    text);
 	timeout_ms = s * 1000;
@@ -48,7 +48,7 @@ enum code wait_usage(const struct cli_args *a, struct err *e)
 
 	return wait == NULL || strcmp(wait, "all") == 0
 		   ? E_OK
-		   : cli_usage(e, "--wait %.20s: expected all", wait);
+		   : cli_usage(e, "--wait %s: expected all", wait);
 }
 
 static uint64_t deadline_of(const struct wait *w)
