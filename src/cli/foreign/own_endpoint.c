@@ -1,5 +1,6 @@
 #include "cli/foreign/own_endpoint.h"
 
+#include "base/shown.h"
 #include "ca/model/endpoint.h"
 #include "cli/session/local.h"
 #include "cli/session/view.h"
@@ -81,7 +82,7 @@ static void warn(FILE *f, const char *what, const char *why)
 {
 	char line[1024];
 
-	(void)snprintf(line, sizeof(line), "Warning: %s: %s\n", what, why);
+	text_fit(line, sizeof(line), "Warning: %s: %s\n", what, why);
 	output_lines(f, line);
 }
 
