@@ -65,6 +65,7 @@ expect 0 "the root key adds an administrator, and the command says what follows"
 check "every node raises the alarm" everywhere 1 'root key alone added.*waiting for bob '
 appointed=$(newest)
 check "which names its runbook" status_of west '.advice | any(.kind == "unacknowledged" and (.runbook | test("unacknowledged-action")))'
+check "and has a key to merge it by" status_of west '.advice | any(.kind == "unacknowledged" and .merge_key == .message)'
 expect 1 "the holder cannot clear it" 'acknowledged it already; another administrator, such as bob' \
 	q audit acknowledge "$appointed"
 expect 1 "nor the appointee" 'not an administrator before' as mallory audit acknowledge "$appointed"

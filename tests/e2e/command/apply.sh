@@ -74,6 +74,8 @@ expect 0 "booleans and merge keys are read" 'Profile b.* wildcards' applies \
 	'profiles:\n  a: &a {door: est, dns: "*.a.example", wildcards: true, not-for-istio: no}\n  b: {<<: *a}' --dry-run
 expect 0 "and so is standard input" 'to 2h' q apply -f - --dry-run <<<'policy: {ttl-default: 2h}'
 expect 1 "one refusal" 'x.yaml:2: .*no name' applies 'policy: {ttl-default: 1h}\nprofiles: {a: {door: est}}'
+expect 1 "a refusal offers no --force, which apply lacks" 'x.yaml.*signing keys would be left.*set-jwks\)$' \
+	applies 'clusters: {}' --prune
 expect 0 "and nothing is applied" 'Nothing changes' q apply -f "$f"
 many="clusters:$(printf '\n  c%s: {}' {1..17})"
 expect 1 "too much at once" 'nothing was signed' applies "$many"

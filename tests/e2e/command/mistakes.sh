@@ -12,6 +12,10 @@ tok=$(token east shop cart)
 
 # ---- Usage ----
 
+long=$(printf 'directory/%.0s' {1..50})file
+expect 2 "a long path is given whole" "unexpected argument \"$long\"" q status "$long"
+expect 2 "one that is too long shows a gap, and the advice stays" '\[\.\.\.\] expected pem or spiffe' \
+	q bundle --format "$long$long$long$long"
 while IFS='|' read -r line pattern; do
 	# shellcheck disable=SC2086 # words
 	expect 2 "usage: quorate $line" "$pattern" q $line

@@ -143,7 +143,7 @@ expect 0 "revoking its workload says that it stays valid" 'imported certificates
 must "the block is lifted" q revoke shop/cart --lift
 cat cart/leaf.pem corp/cert.pem corp/cert.pem >cart/chain.pem
 expect 1 "it renews nothing" 'status: 16' renew renewed cart east
-expect 22 "and is no operator" 'does not belong to an operator' \
+expect 22 "and is no operator" 'does not belong to an operator", *"kind": *"unknown-operator"' \
 	https east /v1/imported --cert cart/leaf.pem --key cart/key.pem
 same "the trust chain has not grown" "$trust_before" "$(trust_entries)"
 expect 0 "the audit trail has the import" 'admin +import +ejbca +7 certificates' q audit

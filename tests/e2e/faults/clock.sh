@@ -98,6 +98,8 @@ skew east -20
 must "east is behind" wait_for 10 alarmed east
 must "west sees that it does not issue" wait_for 10 status_of west '.quorum and (.members[0].issuing | not)'
 transcript_soon status-clock-skew 0 status
+check "east's own alarm says why it does not issue" status_of east \
+	'.issuing_alarm and any(.advice[]; .kind == "clock" and has("merge_key") and .merge_key == null)'
 skew east 0
 must "east is set right" wait_for 10 not_alarmed east
 must "and issues" wait_for 5 request "$T/right" "$tok" --server "$(at east)"

@@ -189,7 +189,7 @@ TEST(errors_say_where_what_and_what_is_allowed)
 				"document; merge them"},
 	    {"cluster: \"ea\\0st\"\n",
 		"node.yaml:1: a string contains a NUL byte; remove it"},
-	    {"cluster: " LONG "\n", "node.yaml:1: cluster is \"" TEN TEN TEN TEN
+	    {"cluster: " LONG "\n", "node.yaml:1: cluster is \"" LONG
 				    "\", expected a DNS label: a-z, 0-9 and "
 				    "'-', at most 63"},
 	};

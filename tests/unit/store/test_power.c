@@ -47,7 +47,7 @@ struct shared {
 	atomic_int acked;  /* the slot that is acknowledged */
 	atomic_int ops;    /* operations acknowledged since the start */
 	struct slot found; /* by the check */
-	char why[700];
+	char why[ERR_TEXT_MAX + 300];
 };
 static struct shared *shared;
 
