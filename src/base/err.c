@@ -134,6 +134,31 @@ bool err_is(const struct err *e, enum err_kind kind)
 	return (e->kinds & kind) != 0;
 }
 
+static const struct {
+	enum err_kind kind;
+	const char *name;
+} named_kinds[] = {
+    {ERR_UNKNOWN_OPERATOR, "unknown-operator"},
+    {ERR_RATIONED, "rationed"},
+};
+#define NAMED_KINDS (sizeof(named_kinds) / sizeof(named_kinds[0]))
+
+const char *err_kind_name(const struct err *e)
+{
+	for (size_t i = 0; i < NAMED_KINDS; i++)
+		if (err_is(e, named_kinds[i].kind))
+			return named_kinds[i].name;
+	return NULL;
+}
+
+unsigned err_kind_from_name(const char *name)
+{
+	for (size_t i = 0; i < NAMED_KINDS; i++)
+		if (strcmp(name, named_kinds[i].name) == 0)
+			return named_kinds[i].kind;
+	return 0;
+}
+
 enum code err_nomem(struct err *e)
 {
 	return err_set(e, E_NOMEM, "out of memory");

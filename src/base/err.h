@@ -46,8 +46,9 @@ enum err_kind {
 	ERR_NO_SERVER = 1 << 4,        /* none of the servers gave an answer */
 	ERR_UNKNOWN_OPERATOR = 1 << 5, /* the log never had the client's key */
 	ERR_PROXY_PASSWORD = 1 << 6,   /* an HTTP proxy refused the password */
-	ERR_BOTH_ROUTES = 1 << 7       /* a proxy failed, and in the tail the
+	ERR_BOTH_ROUTES = 1 << 7,      /* a proxy failed, and in the tail the
 					  direct connection did too */
+	ERR_RATIONED = 1 << 8 /* a node takes the request again in seconds */
 };
 
 /* It holds the longest URL that quorate accepts, and a sentence around it. */
@@ -87,6 +88,9 @@ void err_append(struct err *e, unsigned kinds, const char *fmt, ...)
 /* Take the tail back, for a caller that has a better next step. */
 void err_drop_tail(struct err *e);
 bool err_is(const struct err *e, enum err_kind kind);
+/* The kinds that a node tells its clients have names.  NULL, 0: there is none. */
+const char *err_kind_name(const struct err *e);
+unsigned err_kind_from_name(const char *name);
 /* E_NOMEM with a text. */
 enum code err_nomem(struct err *e);
 

@@ -4,14 +4,25 @@
 
 unsigned released_error_kinds(const char *why)
 {
-	static const char in_1_0_0[] =
-	    "the client certificate's key is not an operator's";
-	static const char later[] =
-	    "the client certificate's key does not belong to an operator";
+	/* The first of each kind is that of 1.0.0. */
+	static const struct {
+		enum err_kind kind;
+		const char *why;
+	} rows[] = {
+	    {ERR_UNKNOWN_OPERATOR,
+		"the client certificate's key is not an operator's"},
+	    {ERR_UNKNOWN_OPERATOR,
+		"the client certificate's key does not belong to an operator"},
+	    {ERR_RATIONED, "this node has had many heads signed just now: ask "
+			   "again in ten seconds"},
+	    {ERR_RATIONED,
+		"too many tree head requests on this node: retry in 10 s"},
+	};
 
-	return strcmp(why, in_1_0_0) == 0 || strcmp(why, later) == 0
-		   ? ERR_UNKNOWN_OPERATOR
-		   : 0;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+		if (strcmp(why, rows[i].why) == 0)
+			return rows[i].kind;
+	return 0;
 }
 
 /* What only that node knows follows a semicolon. */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/buf.h"
+#include "base/scope.h"
 
 enum cli_exit {
 	EXIT_DONE = 0,

@@ -281,6 +281,7 @@ enum code client_each(
 	enum code rc = E_UNAVAILABLE;
 	size_t first = c->first, refused = 0;
 	struct err unknown = {0}, before = {0};
+	unsigned rationed = 0;
 	struct buf all; /* each server's reason */
 
 	buf_init(&all);
@@ -311,16 +312,17 @@ enum code client_each(
 			add_reason(&all, s, &one, &before);
 			before = one;
 			refused += rc == E_EXHAUSTED;
+			rationed |= one.kinds & ERR_RATIONED;
 		}
 	}
 	c->lookup_ms = 0;
 	if (v == TRY_NEXT && unknown.text[0] != '\0')
 		rc = err_set(e, E_DENIED, "%s", unknown.text);
 	else if (v == TRY_NEXT && refused == c->servers_n)
-		rc = err_set(e, E_EXHAUSTED, "%.*s", (int)all.len,
+		rc = err_set_kind(e, E_EXHAUSTED, rationed, "%.*s", (int)all.len,
 		    all.len > 0 ? (const char *)all.p : "");
 	else if (v == TRY_NEXT)
-		rc = err_set_kind(e, E_UNAVAILABLE, ERR_NO_SERVER,
+		rc = err_set_kind(e, E_UNAVAILABLE, ERR_NO_SERVER | rationed,
 		    "no server could answer: %.*s", (int)all.len,
 		    all.len > 0 ? (const char *)all.p : "");
 	buf_free(&all);
@@ -335,9 +337,7 @@ static unsigned kinds_of(const json_t *error)
 	const char *why = json_string_value(json_object_get(error, "why"));
 
 	if (kind != NULL)
-		return strcmp(kind, "unknown-operator") == 0
-			   ? ERR_UNKNOWN_OPERATOR
-			   : 0;
+		return err_kind_from_name(kind);
 	return why != NULL ? released_error_kinds(why) : 0;
 }
 

@@ -256,7 +256,7 @@ static struct backlog find_unsettled(
 static enum code wait_settled(struct inquiry *in, struct err *e)
 {
 	struct crl_verdict first = {0};
-	struct buf names CLEANUP(buf_free) = {0};
+	CLEANUP(buf_free) struct buf names = {0};
 	unsigned spent_s = 0;
 
 	WAIT_LOOP(w, .what = "every node to publish the change",

@@ -239,7 +239,7 @@ static enum code report_lifted(struct cli_args *a, const struct revocation *r, s
 
 static enum code lift_block(struct cli_args *a, struct revocation *r, struct err *e)
 {
-	struct buf ids CLEANUP(buf_free) = {0};
+	CLEANUP(buf_free) struct buf ids = {0};
 	enum code rc = lift_prepare(r->s, &ids, e);
 
 	if (rc != E_OK)

@@ -77,7 +77,7 @@ static enum code get(struct saving *w, const char *path,
 {
 	const struct client_request r = {.method = "GET", .path = path};
 
-	return session_why(w->s, client_call(w->s->client, &r, answer, e), e);
+	return session_why(w->s, session_call(w->s, &r, answer, e), e);
 }
 
 /* The next records; *bytes: so many came. */

@@ -19,10 +19,12 @@
 #include "cli/session/standing.h"
 #include "cli/term/input.h"
 #include "cli/term/terminal.h"
+#include "cli/term/wait.h"
 #include "datadir/pending.h"
 #include "datadir/stage.h"
 
 #define ONLY_SERVER_MS 5000
+#define RATION_MS 35000 /* three turns, because others may take theirs first */
 
 /* ---- Where the operator's folder is ---- */
 
@@ -380,6 +382,22 @@ void session_close(struct session *s)
 }
 
 /* ---- Calls ---- */
+
+enum code session_call(struct session *s, const struct client_request *r,
+    struct client_answer *out, struct err *e)
+{
+	struct err why = {0};
+
+	WAIT_LOOP(w, .what = "a node that limits the rate of requests", .limit_ms = RATION_MS, .pause_ms = 1000) {
+		enum code rc = client_call(s->client, r, out, &why);
+
+		if (rc == E_OK)
+			return E_OK;
+		if (!err_is(&why, ERR_RATIONED))
+			return err_copy(e, rc, &why);
+	}
+	return err_copy(e, why.code, &why);
+}
 
 enum code session_get(
     struct session *s, const char *path, json_t **out, struct err *e)

@@ -106,6 +106,9 @@ enum code session_why(struct session *s, enum code rc, struct err *e);
 void session_suggest_root(const struct session *s, struct err *e);
 /* By its GET /v1/status, does that node hear too few voters for an election? */
 bool session_lacks_voters(const json_t *status);
+/* As client_call(), but it waits while the nodes ration such requests. */
+enum code session_call(struct session *s, const struct client_request *r,
+    struct client_answer *out, struct err *e) MUST_CHECK;
 /* GET path, in JSON.  *out is the session's. */
 enum code session_get(struct session *s, const char *path, json_t **out,
     struct err *e) MUST_CHECK;

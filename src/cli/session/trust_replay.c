@@ -434,12 +434,15 @@ enum code session_confirm(struct session *s, json_t **head, struct err *e)
 	char body[60];
 	struct client_request r = {
 	    .method = "POST", .path = "/v1/mark", .type = "application/json"};
+	CLEANUP(client_answer_free) struct client_answer answer = {0};
 	enum code rc;
 
 	snprintf(body, sizeof(body), "{\"number\":\"%llu\"}",
 	    (unsigned long long)number);
 	r.body = span_str(body);
-	rc = client_json(s->client, CLIENT_ANY, &r, head, e);
+	*head = NULL;
+	if ((rc = session_call(s, &r, &answer, e)) == E_OK)
+		rc = client_answer_json(&answer, head, e);
 	if (rc == E_UNAVAILABLE)
 		err_wrap(e, rc,
 		    "a majority of the nodes must confirm the current trust "

@@ -11,7 +11,6 @@
 #ifndef QUORATE_CLI_WAIT_H
 #define QUORATE_CLI_WAIT_H
 
-#include "base/scope.h"
 #include "cli/cli.h"
 
 #define WAIT_OPTION                                                            \
@@ -55,7 +54,7 @@ struct wait {
 };
 
 #define WAIT_LOOP(w, ...)                                                      \
-	for (struct wait w CLEANUP(wait_end) = {__VA_ARGS__}; wait_next(&(w));)
+	for (CLEANUP(wait_end) struct wait w = {__VA_ARGS__}; wait_next(&(w));)
 
 /* Reads --timeout for the command that begins.  All its waits share that time,
  * from the first on.  A usage error if it is no duration. */

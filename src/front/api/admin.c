@@ -51,12 +51,11 @@ enum code admin_post(struct exchange *x, struct err *e)
 
 /* On the node loop's thread. */
 static void on_marked(
-    void *arg, enum code rc, const char *why, const struct ca_signed_head *head)
+    void *arg, const struct err *fault, const struct ca_signed_head *head)
 {
 	struct exchange *x = arg;
 
-	x->rc = rc == E_OK ? json_finish(x, json_signed_head(head), &x->err)
-			   : err_set(&x->err, rc, "%s", why);
+	x->rc = fault == NULL ? json_finish(x, json_signed_head(head), &x->err) : err_copy(&x->err, fault->code, fault);
 	exchange_return(x);
 }
 

@@ -43,8 +43,8 @@ static void write_error(struct exchange *x)
 	o = json_object();
 	json_set(o, "error", json_string(code_name(x->rc)));
 	json_set(o, "why", json_span(span_str(why)));
-	if (err_is(&x->err, ERR_UNKNOWN_OPERATOR))
-		json_set(o, "kind", json_string("unknown-operator"));
+	if (err_kind_name(&x->err) != NULL)
+		json_set(o, "kind", json_string(err_kind_name(&x->err)));
 	if (json_finish(x, o, &ignored) != E_OK)
 		buf_clear(&x->out);
 }

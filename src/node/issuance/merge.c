@@ -122,13 +122,12 @@ static void propose_next(struct node *n)
 }
 
 static void on_marked(
-    void *arg, enum code rc, const char *why, const struct ca_signed_head *head)
+    void *arg, const struct err *fault, const struct ca_signed_head *head)
 {
 	struct node *n = arg;
 
-	(void)why;
 	(void)head;
-	if (rc == E_OK)
+	if (fault == NULL)
 		n->merge.retry_ms = 0;
 }
 

@@ -148,7 +148,10 @@ static void answer(const struct proposal *p, enum code rc, const char *why)
 			r.code = E_EXHAUSTED; /* the next node may do it */
 		p->applied(p->arg, &r);
 	} else if (p->kind == PROPOSAL_MARK) {
-		p->marked(p->arg, rc, why, NULL);
+		struct err fault;
+
+		err_set(&fault, rc, "%s", why);
+		p->marked(p->arg, &fault, NULL);
 	}
 }
 
@@ -240,7 +243,7 @@ void proposals_marked(struct node *n, const struct ca_signed_head *s)
 		if (p->kind != PROPOSAL_MARK || p->mark != s->head.mark)
 			continue;
 		proposal_remove(n, p);
-		p->marked(p->arg, E_OK, "", s);
+		p->marked(p->arg, NULL, s);
 		proposal_free(p);
 	}
 }
@@ -513,9 +516,13 @@ static void mark_run(struct node *n, struct task *t)
 	struct err e = {0};
 	enum code rc = may_propose(n, &e);
 
-	if (rc == E_OK && !may_mark(n))
-		rc = err_set(&e, E_EXHAUSTED,
+	if (rc == E_OK && !may_mark(n)) {
+		err_set_kind(&e, E_EXHAUSTED, ERR_RATIONED,
 		    "too many tree head requests on this node: retry in 10 s");
+		p->marked(p->arg, &e, NULL);
+		proposal_free(p);
+		return;
+	}
 	if (rc == E_OK)
 		rc = wire_mark_encode(
 		    &p->entry, clock_unix_ms(), n->id, p->mark, &e);

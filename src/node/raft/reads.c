@@ -206,12 +206,12 @@ struct at_mark {
 };
 
 static void on_marked(
-    void *arg, enum code rc, const char *why, const struct ca_signed_head *head)
+    void *arg, const struct err *fault, const struct ca_signed_head *head)
 {
 	struct at_mark *m = arg;
 
-	m->rc = rc == E_OK ? rc : err_set(m->e, rc, "%s", why);
-	if (rc == E_OK)
+	m->rc = fault == NULL ? E_OK : err_copy(m->e, fault->code, fault);
+	if (fault == NULL)
 		*m->head = *head;
 	sem_post(&m->ended);
 }

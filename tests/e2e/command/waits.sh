@@ -1,5 +1,5 @@
 #!/bin/bash
-# How a command waits: for a slow node, within --timeout, and until Ctrl-C.
+# How a command waits: for a slow node, for its turn, and until Ctrl-C.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
@@ -17,6 +17,18 @@ while_frozen() { # seconds node command...
 }
 check "the only node may take more than a second for a handshake" \
 	while_frozen 2.5 east q cluster list
+
+mark() { # number
+	https east /v1/mark --cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
+		-H 'Content-Type: application/json' -d "{\"number\":\"$1\"}"
+}
+use_up_marks() {
+	local i
+	for i in {1..40}; do mark "$i" >/dev/null || break; done
+	mark 99
+}
+expect 22 "a node rations tree heads, and says so" '"kind": *"rationed"' use_up_marks
+check "a command that needs one waits for its turn" q snapshot save backup
 
 must "a second node" node_join west
 must "and a third" node_join south

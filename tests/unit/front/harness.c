@@ -144,12 +144,14 @@ static void fake_mark(
 	    .by = {{.node = 1}},
 	    .by_n = 1};
 	struct harness *h = ctx;
+	struct err fault;
 	enum code rc;
 
 	pthread_mutex_lock(&h->lock);
 	rc = h->issue_code;
 	pthread_mutex_unlock(&h->lock);
-	done(arg, rc, rc == E_OK ? "" : h->why, rc == E_OK ? &s : NULL);
+	err_set(&fault, rc, "%s", h->why);
+	done(arg, rc == E_OK ? NULL : &fault, rc == E_OK ? &s : NULL);
 }
 
 static enum code fake_shun(void *ctx, struct span signed_msg, struct err *e)
