@@ -33,7 +33,7 @@ static enum code run_token(struct cli_args *a, struct err *e)
 	struct dev_token t = {
 	    DEV_TOKEN_DEFAULTS, .jwks = cli_value(a, "--jwks")};
 	const char *ttl = cli_value(a, "--ttl");
-	struct buf token = {0};
+	CLEANUP(buf_free) struct buf token = {0};
 	struct spiffe_id id;
 	char sub[400];
 	enum code rc;
@@ -63,7 +63,6 @@ static enum code run_token(struct cli_args *a, struct err *e)
 		    t.jwks);
 	else if (rc == E_OK && t.sub != NULL)
 		fprintf(a->out, "%s\n", (const char *)token.p);
-	buf_free(&token);
 	return rc;
 }
 
@@ -185,14 +184,12 @@ static bool issues(const struct dev *d, const char *server)
 {
 	const char *const status[] = {"quorate", "status", "-o", "json",
 	    "--identity", d->admin, "--server", server, NULL};
-	json_t *o = NULL;
-	bool is = free_port(d->ports[PORT_HTTPS], 1) != d->ports[PORT_HTTPS] &&
-		  run_quietly(status, &o, NULL) == E_OK &&
-		  json_is_true(json_object_get(o, "quorum")) &&
-		  output_string(o, "issuing_why")[0] == '\0';
+	json_auto_t *o = NULL;
 
-	json_decref(o);
-	return is;
+	return free_port(d->ports[PORT_HTTPS], 1) != d->ports[PORT_HTTPS] &&
+	       run_quietly(status, &o, NULL) == E_OK &&
+	       json_is_true(json_object_get(o, "quorum")) &&
+	       output_string(o, "issuing_why")[0] == '\0';
 }
 
 static enum code start(const struct dev *d, const char *server, struct err *e)

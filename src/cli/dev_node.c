@@ -78,7 +78,7 @@ enum code dev_node_start(const char *data, const char *log, struct err *e)
 static enum code tell_exit(const char *log, struct err *e)
 {
 	struct span last = span_str("its log is empty");
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 
 	if (fs_read(log, LOG_MAX, &text, NULL) == E_OK && text.len > 0) {
 		struct span all = text_trim(buf_span(&text));
@@ -89,7 +89,6 @@ static enum code tell_exit(const char *log, struct err *e)
 		last = span_of(all.p + from, all.len - from);
 	}
 	err_set(e, E_UNAVAILABLE, "quorated has exited: %.*s", SPAN_ARG(last));
-	buf_free(&text);
 	return E_UNAVAILABLE;
 }
 

@@ -14,6 +14,7 @@
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/admission/tokens.h"
+#include "cli/cleanup.h"
 #include "cli/session/view.h"
 #include "pki/issuer_keys.h"
 #include "pki/fit.h"
@@ -41,14 +42,13 @@ enum code approve_pending(struct session *s, json_t **out, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	for (size_t i = 0; i < client_servers(s->client); i++) {
-		json_t *o;
+		json_auto_t *o = NULL;
 
 		rc = client_get_json_at(s->client, i, "/v1/join", &o, e);
 		if (rc == E_OK) {
 			heard++;
 			add_new(*out, json_object_get(o, "pending"));
 		}
-		json_decref(o);
 	}
 	return heard == 0 ? rc : E_OK;
 }
@@ -62,10 +62,9 @@ static enum code read_row(struct session *s, const json_t *row,
 {
 	uint8_t token[SHA256_LEN], mac[SHA256_LEN], secret[JOIN_SECRET_LEN];
 	char made_for[64] = "";
-	struct buf body;
+	CLEANUP(buf_free) struct buf body = {0};
 	enum code rc;
 
-	buf_init(&body);
 	rc = hex_decode(token, sizeof(token), output_string(row, "token"), e);
 	if (rc == E_OK)
 		rc = hex_decode(mac, sizeof(mac), output_string(row, "mac"), e);
@@ -93,7 +92,6 @@ static enum code read_row(struct session *s, const json_t *row,
 	if (rc == E_OK)
 		tokens_used(s, token);
 	sodium_memzero(secret, sizeof(secret));
-	buf_free(&body);
 	return rc;
 }
 
@@ -147,7 +145,7 @@ static enum code make_issuers(const struct cli_args *a, struct session *s,
     const struct join_request *r, struct issuer_certs *out, struct err *e)
 {
 	const struct ca_view *v;
-	EVP_PKEY *key = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	char what[500];
 	enum code rc;
 
@@ -167,7 +165,6 @@ static enum code make_issuers(const struct cli_args *a, struct session *s,
 		plan.root_key = key;
 		rc = issuer_certs_make(out, &plan, &r->issuers, e);
 	}
-	EVP_PKEY_free(key);
 	return rc;
 }
 
@@ -293,7 +290,7 @@ enum code approve_find(const struct cli_args *a, struct session *s,
 enum code approve_run(struct cli_args *a, struct err *e)
 {
 	const char *token = cli_value(a, "--token-file");
-	struct join_request r = {0};
+	CLEANUP(join_request_free) struct join_request r = {0};
 	uint64_t approved = 0;
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
@@ -307,6 +304,5 @@ enum code approve_run(struct cli_args *a, struct err *e)
 		rc = print_member(a, s, approved, e);
 	else if (rc == E_OK && (rc = approve_request(a, s, &r, e)) == E_OK)
 		rc = print_submitted(a, &r, e);
-	join_request_free(&r);
 	return rc;
 }

@@ -160,7 +160,7 @@ static enum code find_approved(
 {
 	char name[NOTE_SIZE];
 	const struct ca_view *v = NULL;
-	struct buf key = {0};
+	CLEANUP(buf_free) struct buf key = {0};
 	enum code rc;
 
 	*id = 0;
@@ -181,7 +181,6 @@ static enum code find_approved(
 	}
 	if (*id != 0)
 		(void)!datadir_drop(i->s->dir, name, NULL);
-	buf_free(&key);
 	return rc;
 }
 
@@ -270,8 +269,8 @@ enum code invite_through_secret(struct session *s, const struct kube_node *k,
 enum code invite_read_here(
     const char *dir, struct join_request *r, struct err *e)
 {
-	struct buf text = {0}, body = {0};
-	json_t *o = NULL;
+	CLEANUP(buf_free) struct buf text = {0}, body = {0};
+	json_auto_t *o = NULL;
 	enum code rc = datadir_get(dir, DATADIR_JOIN, &text, e);
 
 	if (rc == E_OK)
@@ -281,9 +280,6 @@ enum code invite_read_here(
 	if (rc == E_OK)
 		rc = join_request_parse(r, buf_span(&body), e);
 	r->level_max = ca_level_max();
-	json_decref(o);
-	buf_free(&text);
-	buf_free(&body);
 	return rc == E_OK ? issuer_keys_check(&r->issuers, r->node.mesh_key, e)
 			  : rc;
 }
@@ -291,7 +287,7 @@ enum code invite_read_here(
 /* An HSM still has the former node's keys, which the log would refuse. */
 static enum code name_new_keys(struct config *c, uint64_t former, struct err *e)
 {
-	struct buf uri = {0};
+	CLEANUP(buf_free) struct buf uri = {0};
 	enum code rc;
 
 	if (c->issuer_key[0] == '\0')
@@ -299,7 +295,6 @@ static enum code name_new_keys(struct config *c, uint64_t former, struct err *e)
 	pkcs11_uri_successor(&uri, c->issuer_key, former);
 	if ((rc = buf_check(&uri, e)) == E_OK)
 		rc = config_set(c, "issuer_key", (const char *)uri.p, e);
-	buf_free(&uri);
 	return rc;
 }
 

@@ -22,18 +22,16 @@ static enum code read_token(
 {
 	const char *text = cli_value(a, "--token");
 	const char *file = cli_value(a, "--token-file");
-	struct buf b;
+	CLEANUP(pki_wipe) struct buf b = {0};
 	enum code rc = E_OK;
 
 	if ((text == NULL) == (file == NULL))
 		return cli_usage(e, "give --token T or --token-file FILE");
-	buf_init(&b);
 	if (file != NULL)
 		rc = input_token(file, TOKEN_MAX, &b, e);
 	if (rc == E_OK)
 		rc = join_token_parse(
 		    file != NULL ? buf_span(&b) : span_str(text), t, e);
-	pki_wipe(&b);
 	return rc;
 }
 
@@ -101,7 +99,7 @@ static enum code go_on(const struct cli_args *a, const char *data,
 static enum code prepare(
     const struct cli_args *a, const char *data, bool *made, struct err *e)
 {
-	struct join_token t = {0};
+	CLEANUP(join_token_free) struct join_token t = {0};
 	enum code rc = stage_settle(data, e);
 	bool waits;
 
@@ -116,7 +114,6 @@ static enum code prepare(
 	if (rc == E_OK)
 		rc = waits ? go_on(a, data, &t, e) : make_node(a, &t, data, e);
 	*made = rc == E_OK && !waits;
-	join_token_free(&t);
 	return rc;
 }
 

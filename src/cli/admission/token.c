@@ -64,7 +64,7 @@ static enum code token_servers(
 enum code token_fill(struct join_token *t, const struct session *s,
     json_t *view, const char *cluster, struct err *e)
 {
-	struct buf der;
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc;
 
 	if (snprintf(t->cluster, sizeof(t->cluster), "%s", cluster) >=
@@ -73,11 +73,9 @@ enum code token_fill(struct join_token *t, const struct session *s,
 		    e, "--cluster: at most %d characters", CA_NAME_MAX);
 	snprintf(t->trust_domain, sizeof(t->trust_domain), "%.*s",
 	    (int)s->trust_domain.len, (const char *)s->trust_domain.p);
-	buf_init(&der);
 	rc = pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &der, e);
 	if (rc == E_OK)
 		sha256_of(t->root, buf_span(&der));
-	buf_free(&der);
 	return rc == E_OK ? token_servers(t, s, view, e) : rc;
 }
 

@@ -38,7 +38,7 @@ enum code tokens_keep(struct session *s, const struct join_token *t,
 {
 	uint8_t id[SHA256_LEN];
 	char name[NAME_SIZE], dir[PATH_MAX], secret[2 * JOIN_SECRET_LEN + 1];
-	json_t *o;
+	json_auto_t *o = NULL;
 	char *text;
 	enum code rc;
 
@@ -58,25 +58,21 @@ enum code tokens_keep(struct session *s, const struct join_token *t,
 		sodium_memzero(text, strlen(text));
 	sodium_memzero(secret, sizeof(secret));
 	free(text);
-	json_decref(o);
 	return rc;
 }
 
 enum code tokens_take(struct session *s, const char *file, struct err *e)
 {
-	struct join_token t = {0};
-	struct buf text;
+	CLEANUP(join_token_free) struct join_token t = {0};
+	CLEANUP(pki_wipe) struct buf text = {0};
 	enum code rc;
 
-	buf_init(&text);
 	rc = input_token(file, SESSION_FILE_MAX, &text, e);
 	if (rc == E_OK)
 		rc = join_token_parse(buf_span(&text), &t, e);
 	if (rc == E_OK)
 		rc = tokens_keep(
 		    s, &t, clock_unix_ms() + CA_TOKEN_LIFE_MAX_MS, NULL, e);
-	join_token_free(&t);
-	pki_wipe(&text);
 	return rc;
 }
 
@@ -101,11 +97,10 @@ void tokens_drop(struct session *s, const struct join_token *t)
 static enum code load(
     struct session *s, const char *name, json_t **out, struct err *e)
 {
-	struct buf text;
+	CLEANUP(pki_wipe) struct buf text = {0};
 	enum code rc;
 
 	*out = NULL;
-	buf_init(&text);
 	rc = datadir_get_private(s->dir, name, &text, e);
 	if (rc == E_OK) {
 		*out = json_loadb((const char *)text.p, text.len, 0, NULL);
@@ -113,7 +108,6 @@ static enum code load(
 			rc = err_set(
 			    e, E_CORRUPT, "%s/%s is damaged", s->dir, name);
 	}
-	pki_wipe(&text);
 	return rc;
 }
 
@@ -135,7 +129,7 @@ static enum code walk_one(void *arg, struct fs_entry f, struct err *e)
 	struct walk *w = arg;
 	struct err why = {0};
 	char name[300];
-	json_t *o;
+	json_auto_t *o = NULL;
 
 	if (w->rc != E_NOTFOUND ||
 	    strlen(f.name) != NAME_SIZE - sizeof("tokens/"))
@@ -148,7 +142,6 @@ static enum code walk_one(void *arg, struct fs_entry f, struct err *e)
 		    &why, why.code, "warning: a join token is passed over");
 		output_error(w->s->err, why.text);
 	}
-	json_decref(o);
 	return E_OK;
 }
 
@@ -222,7 +215,7 @@ enum code tokens_waiting(struct session *s, const char *purpose,
 
 void tokens_used(struct session *s, const uint8_t id[SHA256_LEN])
 {
-	struct join_token t = {0};
+	CLEANUP(join_token_free) struct join_token t = {0};
 	char name[NAME_SIZE];
 	const char *waits;
 	json_t *o = NULL;
@@ -237,7 +230,6 @@ void tokens_used(struct session *s, const uint8_t id[SHA256_LEN])
 	    take_secret(o, &t))
 		(void)!tokens_keep(
 		    s, &t, output_number(o, "expires_ms"), NULL, NULL);
-	join_token_free(&t);
 	json_decref(o);
 }
 

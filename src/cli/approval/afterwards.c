@@ -100,7 +100,7 @@ static enum code wait_everywhere(struct afterwards *w, struct err *e)
 
 static void tell_repeat(struct afterwards *w, struct span name)
 {
-	struct buf line = {0};
+	CLEANUP(buf_free) struct buf line = {0};
 	bool own = order_note_get(w->s, request_envelope(w->r)->nonce, &line);
 
 	if (!own)
@@ -115,7 +115,6 @@ static void tell_repeat(struct afterwards *w, struct span name)
 		    "operator who created the request (%s).\n",
 		    SPAN_ARG(line), w->r->requester);
 	}
-	buf_free(&line);
 }
 
 void afterwards_prepare(struct afterwards *w)

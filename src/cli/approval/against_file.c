@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/change/change.h"
+#include "cli/cleanup.h"
 #include "cli/domain/directory.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
@@ -30,7 +31,7 @@ enum code against_file_compare(struct differences *d,
 {
 	const struct checks k = request_checks(r, 0);
 	bool fits = r->file.parts_n == 1 && !request_is_recovery(r) && k.n > 0;
-	struct ca_replay *after = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *after = NULL;
 	enum code rc;
 
 	for (size_t i = 0; fits && i < k.n; i++)
@@ -43,10 +44,7 @@ enum code against_file_compare(struct differences *d,
 	rc = checks_copy_trust(&after, s, &k, e);
 	if (rc == E_OK)
 		rc = ca_replay_suppose_all(after, k.commands, k.n, e);
-	if (rc == E_OK)
-		rc = differences_find(d, f, after, reading, e);
-	ca_replay_close(after);
-	return rc;
+	return rc == E_OK ? differences_find(d, f, after, reading, e) : rc;
 }
 
 /* ---- Nodes ---- */

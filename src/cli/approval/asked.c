@@ -246,7 +246,7 @@ json_t *asked_of(const struct request *r)
 		const struct ca_envelope *env = &r->file.parts[k].env;
 
 		for (size_t i = 0; i < env->commands_n; i++) {
-			struct buf what = {0};
+			CLEANUP(buf_free) struct buf what = {0};
 
 			json_set(said,
 			    name_change(&what, r->v, env, &env->commands[i]) &&
@@ -254,7 +254,6 @@ json_t *asked_of(const struct request *r)
 				? (const char *)what.p
 				: ASKED_UNNAMED,
 			    json_true());
-			buf_free(&what);
 		}
 	}
 	return said;

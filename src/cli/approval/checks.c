@@ -13,6 +13,7 @@
 #include "cli/change/precheck.h"
 #include "cli/change/restoring.h"
 #include "cli/admission/approve.h"
+#include "cli/cleanup.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/issuers/shared_cert.h"
 #include "cli/issuers/successors.h"
@@ -84,14 +85,11 @@ static bool changes_only_clients(const struct step *t)
 {
 	const struct ca_profile *p = &t->c->u.set_profile;
 	const struct ca_profile *had = ca_view_profile(t->was, p->name);
-	struct buf was = {0}, is = {0};
-	bool same = had != NULL && add_without_clients(&was, had) &&
-		    add_without_clients(&is, p) &&
-		    span_eq(buf_span(&was), buf_span(&is));
+	CLEANUP(buf_free) struct buf was = {0}, is = {0};
 
-	buf_free(&was);
-	buf_free(&is);
-	return same;
+	return had != NULL && add_without_clients(&was, had) &&
+	       add_without_clients(&is, p) &&
+	       span_eq(buf_span(&was), buf_span(&is));
 }
 
 /* A client must be removable from a profile that fits no longer. */
@@ -210,14 +208,13 @@ static enum code check_issuer_of(
 
 static enum code check_new_issuer(const struct step *t, struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc;
 
 	if (t->is == NULL)
 		return E_OK;
 	if ((rc = pki_cert_spki(&spki, t->c->u.add_issuer.cert, e)) == E_OK)
 		rc = check_issuer_of(t, buf_span(&spki), e);
-	buf_free(&spki);
 	return rc;
 }
 
@@ -304,13 +301,12 @@ static enum code check_takeover(const struct step *t, struct err *e)
 static enum code check_cross(const struct step *t, struct err *e)
 {
 	struct pki_path path = {0};
-	struct buf warnings = {0};
+	CLEANUP(buf_free) struct buf warnings = {0};
 	enum code rc;
 
 	pki_path_add_imported(&path, t->is);
 	if ((rc = pki_fit_view(&path, t->is, true, &warnings, e)) == E_OK)
 		output_warnings(t->s->err, buf_span(&warnings));
-	buf_free(&warnings);
 	return rc;
 }
 
@@ -427,7 +423,7 @@ static uint64_t trust_index(const struct session *s)
 
 enum code checks_run(struct session *s, struct checks *k, struct err *e)
 {
-	struct ca_replay *copy = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *copy = NULL;
 	struct ca_series series = {0};
 	uint64_t read_at;
 	enum code rc;
@@ -442,7 +438,6 @@ enum code checks_run(struct session *s, struct checks *k, struct err *e)
 	     i++)
 		rc = take_step(s, k, copy, &series, &k->commands[i], e);
 	ca_series_end(&series);
-	ca_replay_close(copy);
 	if (rc == E_OK && trust_index(s) != read_at)
 		return err_set(
 		    e, E_STALE, "the trust configuration has just changed");

@@ -10,6 +10,7 @@
 #include "cli/change/deliver.h"
 #include "cli/session/local.h"
 #include "cli/change/signers.h"
+#include "cli/cleanup.h"
 #include "wire/describe.h"
 
 void request_free(struct request *r)
@@ -96,7 +97,7 @@ static enum code strip_part(
     const struct request *r, struct order_part *p, struct err *e)
 {
 	struct ca_signature *all = p->env.signatures;
-	struct buf msg = {0};
+	CLEANUP(buf_free) struct buf msg = {0};
 	size_t n = 0;
 	enum code rc;
 
@@ -106,7 +107,6 @@ static enum code strip_part(
 	p->env.signatures_n = n;
 	if ((rc = pki_envelope_encode(&msg, &p->env, e)) == E_OK)
 		rc = order_part_set(p, &msg, e);
-	buf_free(&msg);
 	return rc;
 }
 
@@ -182,7 +182,7 @@ enum code request_check(
 bool request_is_in_effect(const struct request *r, const struct session *s)
 {
 	const struct checks k = request_checks(r, 0);
-	struct ca_replay *copy = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *copy = NULL;
 	bool changes = false;
 	struct err why;
 	enum code rc;
@@ -192,7 +192,6 @@ bool request_is_in_effect(const struct request *r, const struct session *s)
 	rc = checks_copy_trust(&copy, s, &k, &why);
 	for (size_t i = 0; rc == E_OK && !changes && i < k.n; i++)
 		rc = ca_replay_effect(copy, &k.commands[i], &changes, &why);
-	ca_replay_close(copy);
 	return rc == E_OK && !changes;
 }
 
@@ -245,7 +244,7 @@ static bool add_field(
 static enum code describe_part(struct request *r, const struct order_part *p,
     struct listing *l, struct err *e)
 {
-	struct buf raw = {0};
+	CLEANUP(buf_free) struct buf raw = {0};
 	struct ca_trust_entry t = {.time_ms = clock_unix_ms()};
 	enum code rc = wire_signed_entry(
 	    &raw, CA_ADMIN, t.time_ms, 1, buf_span(&p->msg), e);
@@ -253,7 +252,6 @@ static enum code describe_part(struct request *r, const struct order_part *p,
 	t.raw = buf_span(&raw);
 	if (rc == E_OK)
 		rc = acts_add(r->acts, r->v, &t, ACTS_UNCOUNTED, e);
-	buf_free(&raw);
 	if (rc == E_OK)
 		rc = wire_describe(&p->env, add_field, l, e);
 	l->before += p->env.commands_n;

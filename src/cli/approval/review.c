@@ -156,7 +156,7 @@ void review_print_signers(FILE *f, const struct request *r)
 {
 	const struct ca_envelope *env = request_envelope(r);
 	size_t has = request_signatures(r);
-	struct buf names = {0};
+	CLEANUP(buf_free) struct buf names = {0};
 
 	(void)fprintf(f, "\n%zu of %u signatures.", has, request_wanted(r));
 	if (signers_names(&names, r->v, env, true) > 0)
@@ -167,7 +167,6 @@ void review_print_signers(FILE *f, const struct request *r)
 		(void)fprintf(f, " It needs %zu more, from: %.*s.",
 		    request_wanted(r) - has, SPAN_ARG(names));
 	(void)fputc('\n', f);
-	buf_free(&names);
 }
 
 /* No sentence has the keys and addresses of a node that is admitted. */
@@ -203,7 +202,7 @@ void review_print_tables(
 	    {"FIELD", "field", AS_IS}, {"VALUE", "value", AS_IS},
 	    {NULL, NULL, 0}};
 	bool all = !terminal_is(f) || cli_flag(s->args, "--verbose");
-	json_t *rows = all ? json_incref(r->fields) : node_fields(r);
+	json_auto_t *rows = all ? json_incref(r->fields) : node_fields(r);
 
 	if (all || !all_said) {
 		if (!review_tables_lead(f, s, r))
@@ -216,7 +215,6 @@ void review_print_tables(
 	}
 	if (!all)
 		(void)fputs("\n--verbose lists every field that is signed.", f);
-	json_decref(rows);
 }
 
 bool review_print_effect(FILE *f, struct session *s, struct request *r)
@@ -232,13 +230,13 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 		recovery_print_request(f, r->requester, &r->recovery, s, env);
 	} else {
 		struct checks k = request_checks(r, 0);
-		json_t *asked = asked_of(r), *values = values_of(s, &k);
+		json_auto_t *asked = asked_of(r);
+		json_t *values = values_of(s, &k);
 		char before[CA_NAME_MAX + 16];
 
 		(void)snprintf(
 		    before, sizeof(before), "%s asks to ", r->requester);
 		asked_print(f, before, asked);
-		json_decref(asked);
 		changes_print_values(f, values);
 		only_policy = json_array_size(values) > 0 &&
 			      r->file.parts_n == 1 && k.n == 1 &&

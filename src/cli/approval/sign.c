@@ -86,7 +86,7 @@ static enum code check_still_optional(
 static enum code sign_part(const struct request *r, struct order_part *p,
     struct session *s, const char *path, struct err *e)
 {
-	struct buf spki = {0}, msg = {0};
+	CLEANUP(buf_free) struct buf spki = {0}, msg = {0};
 	enum code rc = pki_key_spki(&spki, s->key, e);
 
 	if (rc == E_OK &&
@@ -111,18 +111,14 @@ static enum code sign_part(const struct request *r, struct order_part *p,
 		    p->env.commands_n, p->env.expires_ms, e);
 	if (rc == E_OK)
 		rc = pki_envelope_add(&msg, s->key, &p->env, e);
-	if (rc == E_OK)
-		rc = order_part_set(p, &msg, e);
-	buf_free(&spki);
-	buf_free(&msg);
-	return rc;
+	return rc == E_OK ? order_part_set(p, &msg, e) : rc;
 }
 
 static enum code add_signature(struct request *r, struct session *s,
     const char *path, const char *real, struct err *e)
 {
 	struct order_blocks blocks;
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	enum code rc = E_OK;
 
 	for (size_t i = 0; rc == E_OK && i < r->file.parts_n; i++)
@@ -137,19 +133,16 @@ static enum code add_signature(struct request *r, struct session *s,
 	if (rc == E_OK)
 		servers_expected_add(s, request_envelope(r)->commands,
 		    request_envelope(r)->commands_n);
-	buf_free(&pem);
 	return rc;
 }
 
 static bool may_sign(const struct request *r, const struct session *s)
 {
-	struct buf spki = {0};
-	bool may = pki_key_spki(&spki, s->key, NULL) == E_OK &&
-		   request_check_signer(r, buf_span(&spki), NULL) == E_OK &&
-		   !signers_include(request_envelope(r), buf_span(&spki));
+	CLEANUP(buf_free) struct buf spki = {0};
 
-	buf_free(&spki);
-	return may;
+	return pki_key_spki(&spki, s->key, NULL) == E_OK &&
+	       request_check_signer(r, buf_span(&spki), NULL) == E_OK &&
+	       !signers_include(request_envelope(r), buf_span(&spki));
 }
 
 /* path: quoted for the shell. */
@@ -236,12 +229,11 @@ static enum code show_and_sign(struct cli_args *a, struct request *r,
 static enum code check_against(struct cli_args *a, struct domain_file *f,
     const struct request *r, struct err *e)
 {
-	struct buf verdict = {0};
+	CLEANUP(buf_free) struct buf verdict = {0};
 	enum code rc = against_file_judge(f, r, a->session, &verdict, e);
 
 	if (rc == E_OK && a->form != FORM_JSON)
 		(void)fprintf(a->out, "%.*s", SPAN_ARG(verdict));
-	buf_free(&verdict);
 	return rc;
 }
 
@@ -250,8 +242,8 @@ static enum code sign(struct cli_args *a, struct domain_file *f, struct err *e)
 {
 	const char *path = a->operands[0];
 	bool yes = cli_flag(a, "--yes");
-	struct request r = {0};
-	struct buf word = {0};
+	CLEANUP(request_free) struct request r = {0};
+	CLEANUP(buf_free) struct buf word = {0};
 	char real[PATH_MAX];
 	struct session *s;
 	int lock = -1;
@@ -277,8 +269,6 @@ static enum code sign(struct cli_args *a, struct domain_file *f, struct err *e)
 		rc = show_and_sign(a, &r, (const char *)word.p, real, e);
 	if (lock >= 0)
 		(void)close(lock);
-	buf_free(&word);
-	request_free(&r);
 	return rc;
 }
 
@@ -287,7 +277,7 @@ static enum code sign(struct cli_args *a, struct domain_file *f, struct err *e)
 static enum code check_role(
     const struct domain_file *f, const char *dir, struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = directory_spki(dir, &spki, e);
 
 	for (size_t i = 0; rc == E_OK && i < f->operators_n; i++) {
@@ -300,7 +290,6 @@ static enum code check_role(
 			    "those must sign this request",
 			    o->name, f->path);
 	}
-	buf_free(&spki);
 	return rc;
 }
 

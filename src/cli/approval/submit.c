@@ -35,14 +35,11 @@ static enum code rebase(
     struct request *r, const struct session *s, struct err *e)
 {
 	struct order_part *p = &r->file.parts[0];
-	struct buf msg = {0};
+	CLEANUP(buf_free) struct buf msg = {0};
 	enum code rc = pki_envelope_rebase(
 	    &msg, s->key, &p->env, ca_position_for(r->v, &p->env), e);
 
-	if (rc == E_OK)
-		rc = order_part_set(p, &msg, e);
-	buf_free(&msg);
-	return rc;
+	return rc == E_OK ? order_part_set(p, &msg, e) : rc;
 }
 
 /* ---- Sending ---- */
@@ -393,7 +390,7 @@ static enum code dispatch(
 
 static enum code run(struct cli_args *a, struct err *e)
 {
-	struct request r = {0};
+	CLEANUP(request_free) struct request r = {0};
 	struct session *s;
 	enum code rc = wait_usage(a, e);
 
@@ -401,10 +398,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = session_open(&s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK)
 		rc = request_read(&r, s, a->operands[0], e);
-	if (rc == E_OK)
-		rc = dispatch(a, s, &r, e);
-	request_free(&r);
-	return rc;
+	return rc == E_OK ? dispatch(a, s, &r, e) : rc;
 }
 
 const struct cli_command cli_submit[] = {

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "ca/model/words.h"
+#include "cli/cleanup.h"
 #include "cli/policy/changes.h"
 #include "pki/foreign/upstream_crl.h"
 
@@ -69,7 +70,7 @@ static void add_addresses(struct buf *out, const struct ca_node *n)
 static void add_node(
     json_t *lines, const struct ca_node *was, const struct ca_node *is)
 {
-	struct buf had = {0}, has = {0};
+	CLEANUP(buf_free) struct buf had = {0}, has = {0};
 
 	if (was == NULL || is->removed)
 		return;
@@ -80,8 +81,6 @@ static void add_node(
 		    json_sprintf("Node %llu: addresses from (%.*s) to (%.*s)",
 			(unsigned long long)is->id, SPAN_ARG(had),
 			SPAN_ARG(has)));
-	buf_free(&had);
-	buf_free(&has);
 }
 
 static void add_operator(
@@ -117,7 +116,7 @@ static void add_members(
 
 json_t *values_of(struct session *s, const struct checks *k)
 {
-	struct ca_replay *copy = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *copy = NULL;
 	json_t *lines = json_array();
 	const struct ca_view *was, *is;
 	struct err why;
@@ -133,6 +132,5 @@ json_t *values_of(struct session *s, const struct checks *k)
 		add_chain(lines, &was->upstream, &is->upstream);
 		add_members(lines, was, is);
 	}
-	ca_replay_close(copy);
 	return rc == E_OK ? lines : NULL;
 }

@@ -39,14 +39,13 @@ static enum code ask_all(
 
 	*idle = 0;
 	for (size_t i = 0; i < client_servers(c) && rc == E_OK; i++) {
-		json_t *status = NULL;
+		json_auto_t *status = NULL;
 
 		rc = client_get_json_at(c, i, "/v1/status", &status, e);
 		if (rc == E_OK)
 			rc = judge(status, idle, e);
 		else if (!strict)
 			rc = E_OK;
-		json_decref(status);
 	}
 	return rc;
 }

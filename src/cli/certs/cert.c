@@ -307,8 +307,7 @@ static enum code print_list(
     struct cli_args *a, struct cert_pages *p, json_t *all, struct err *e)
 {
 	static const char none[] = "No certificate in the log matches.";
-	json_t *shown;
-	enum code rc;
+	json_auto_t *shown = NULL;
 
 	if (a->form == FORM_CSV)
 		return print_csv(p->arg, all, e);
@@ -319,9 +318,7 @@ static enum code print_list(
 	}
 	shown =
 	    a->form == FORM_JSON && p->back ? turned(all) : json_incref(all);
-	rc = certs_print(a, shown, none, e);
-	json_decref(shown);
-	return rc;
+	return certs_print(a, shown, none, e);
 }
 
 /* What the list cannot have, for whoever would take it to be complete. */
@@ -405,7 +402,7 @@ static void print_brief(FILE *f, struct session *s, const json_t *cert)
 	struct column used[sizeof(fields) / sizeof(*fields)] = {{0}};
 	const char *state = state_of(cert);
 	char until[MINUTE_SIZE];
-	struct buf who = {0};
+	CLEANUP(buf_free) struct buf who = {0};
 	size_t n = 0;
 
 	cutoff_holder(&who, cert);
@@ -424,7 +421,6 @@ static void print_brief(FILE *f, struct session *s, const json_t *cert)
 			used[n++] = *c;
 	}
 	output_fields(f, cert, used);
-	buf_free(&who);
 }
 
 static enum code print_one(struct cli_args *a, json_t *cert, struct err *e)

@@ -90,7 +90,7 @@ static enum code take_items(
 static enum code read_file(struct import *m, const char *path, struct err *e)
 {
 	char others[CERTFILE_TEXT_MAX];
-	struct certfile f = {0};
+	CLEANUP(certfile_free) struct certfile f = {0};
 	struct err warning;
 	enum code rc = certfile_read(&f, path, CERTFILE_LARGE, e);
 
@@ -98,10 +98,7 @@ static enum code read_file(struct import *m, const char *path, struct err *e)
 		err_set(&warning, E_INVAL, "warning: not imported: %s", others);
 		output_error(m->a->err, warning.text);
 	}
-	if (rc == E_OK)
-		rc = take_items(m, &f, e);
-	certfile_free(&f);
-	return rc;
+	return rc == E_OK ? take_items(m, &f, e) : rc;
 }
 
 static int by_name(const FTSENT **a, const FTSENT **b)
@@ -264,7 +261,7 @@ static enum code ask_known(
 
 static enum code mark_known(struct import *m, struct err *e)
 {
-	struct buf ids = {0};
+	CLEANUP(buf_free) struct buf ids = {0};
 	enum code rc = E_OK;
 
 	for (size_t at = 0; rc == E_OK && at < m->found_n;
@@ -281,7 +278,6 @@ static enum code mark_known(struct import *m, struct err *e)
 			m->found[at + i].known = marks[i] == 'y';
 		progress(m, "Comparing with the log", at, m->found_n);
 	}
-	buf_free(&ids);
 	return rc;
 }
 
@@ -327,7 +323,7 @@ static enum code send_batch(struct import *m, struct span batch, struct err *e)
 	    .path = "/v1/imported",
 	    .type = "application/octet-stream",
 	    .body = batch};
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	enum code rc = E_OK;
 
 	WAIT_LOOP(w, .limit_ms = WAIT_FOREVER, .pause_ms = 1000) {
@@ -337,7 +333,6 @@ static enum code send_batch(struct import *m, struct span batch, struct err *e)
 			break;
 	}
 	m->index = output_number(o, "index");
-	json_decref(o);
 	return rc;
 }
 
@@ -347,7 +342,7 @@ static enum code prove_last(struct import *m, struct span batch, struct err *e)
 {
 	struct ca_record record;
 	struct ca_proof p;
-	struct buf row = {0};
+	CLEANUP(buf_free) struct buf row = {0};
 	enum code rc;
 
 	if (m->index == 0 || batch.p == NULL)
@@ -359,13 +354,12 @@ static enum code prove_last(struct import *m, struct span batch, struct err *e)
 		rc = err_set(e, E_DENIED,
 		    "the log does not have the last batch at index %llu",
 		    (unsigned long long)m->index);
-	buf_free(&row);
 	return rc;
 }
 
 static enum code upload(struct import *m, struct err *e)
 {
-	struct buf batch = {0};
+	CLEANUP(buf_free) struct buf batch = {0};
 	enum code rc = E_OK;
 	size_t done = 0;
 
@@ -378,7 +372,6 @@ static enum code upload(struct import *m, struct err *e)
 	}
 	if (rc == E_OK)
 		rc = prove_last(m, buf_span(&batch), e);
-	buf_free(&batch);
 	return rc == E_OK
 		   ? rc
 		   : err_wrap(e, rc,

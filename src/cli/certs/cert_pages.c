@@ -42,11 +42,10 @@ static enum code check_understood(struct session *s, const struct cert_pages *p,
 static enum code get_page(struct session *s, struct cert_pages *p, bool *more,
     json_t *all, struct err *e)
 {
-	json_t *o = NULL;
-	struct buf path;
+	json_auto_t *o = NULL;
+	CLEANUP(buf_free) struct buf path = {0};
 	enum code rc;
 
-	buf_init(&path);
 	buf_printf(&path, "/v1/certs?consistency=%s&limit=%llu&%s=%llu%s",
 	    session_consistency(s),
 	    (unsigned long long)(p->limit < PAGE ? p->limit : PAGE),
@@ -71,8 +70,6 @@ static enum code get_page(struct session *s, struct cert_pages *p, bool *more,
 		p->at = output_number(o, "next");
 		*more = json_is_integer(json_object_get(o, "next"));
 	}
-	json_decref(o);
-	buf_free(&path);
 	return rc;
 }
 
@@ -82,7 +79,7 @@ static enum code get_journaled(
     struct session *s, const struct cert_pages *p, json_t *all, struct err *e)
 {
 	uint64_t most = p->limit + (p->limit < UINT64_MAX);
-	struct buf filter = {0};
+	CLEANUP(buf_free) struct buf filter = {0};
 	json_t *certs = NULL;
 	enum code rc;
 
@@ -90,7 +87,6 @@ static enum code get_journaled(
 	rc = buf_check(&filter, e);
 	if (rc == E_OK)
 		rc = unlogged_certs(s, buf_span(&filter), most, &certs, e);
-	buf_free(&filter);
 	for (size_t i = json_array_size(certs);
 	     rc == E_OK && i > 0 && json_array_size(all) < most; i--) {
 		json_t *cert = json_array_get(certs, i - 1);

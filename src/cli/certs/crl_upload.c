@@ -158,7 +158,7 @@ static enum code upload_all(
 enum code crl_upload_run(struct cli_args *a, struct err *e)
 {
 	struct upload u = {.a = a, .rows = json_array()};
-	struct certfile files = {0};
+	CLEANUP(certfile_free) struct certfile files = {0};
 	enum code rc = u.rows != NULL ? E_OK : err_nomem(e);
 
 	for (int i = 0; rc == E_OK && i < a->operands_n; i++)
@@ -170,7 +170,6 @@ enum code crl_upload_run(struct cli_args *a, struct err *e)
 		rc = session_open(&u.s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK)
 		rc = upload_all(&u, &files, e);
-	certfile_free(&files);
 	json_decref(u.rows);
 	return rc;
 }

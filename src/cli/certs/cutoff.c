@@ -87,13 +87,11 @@ static enum code read_pages(struct session *s, const struct ca_select *select,
 	    .limit = UINT64_MAX,
 	    .take = take_rationed,
 	    .arg = r};
-	json_t *page = json_array();
+	json_auto_t *page = json_array();
 	bool more;
-	enum code rc =
-	    page != NULL ? cert_pages_get(s, &p, &more, page, e) : err_nomem(e);
 
-	json_decref(page);
-	return rc;
+	return page != NULL ? cert_pages_get(s, &p, &more, page, e)
+			    : err_nomem(e);
 }
 
 /* The node lists what a revocation would take only if the CRLs have room for
@@ -245,7 +243,7 @@ static bool is_affected(const struct reading *q, const json_t *cert)
 
 static enum code add_holder(json_t *holders, const json_t *cert, struct err *e)
 {
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 	enum code rc;
 
 	cutoff_holder(&name, cert);
@@ -253,7 +251,6 @@ static enum code add_holder(json_t *holders, const json_t *cert, struct err *e)
 	    json_object_set_new(holders, (const char *)name.p, json_true()) !=
 		0)
 		rc = err_nomem(e);
-	buf_free(&name);
 	return rc;
 }
 

@@ -283,7 +283,7 @@ enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
     size_t n, uint64_t index, bool *too_old, struct err *e)
 {
 	const struct inquiry_question q = question_of(s, commands, n, index);
-	struct inquiry *in;
+	CLEANUP(inquiry_closep) struct inquiry *in = NULL;
 	struct err why = {0};
 	enum code rc;
 
@@ -295,6 +295,5 @@ enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
 		*too_old = inquiry_met_old_release(in);
 		warn_unknown(s, set_rows(s, in, &why), &why);
 	}
-	inquiry_close(in);
 	return rc;
 }

@@ -100,8 +100,8 @@ struct pages {
 static enum code next_page(struct session *s, struct pages *p, uint64_t most,
     json_t *all, struct err *e)
 {
-	struct buf path = {0};
-	json_t *o = NULL;
+	CLEANUP(buf_free) struct buf path = {0};
+	json_auto_t *o = NULL;
 	enum code rc;
 
 	buf_printf(&path,
@@ -117,15 +117,13 @@ static enum code next_page(struct session *s, struct pages *p, uint64_t most,
 		p->ended = output_number(o, "next") <= p->at;
 		p->at = output_number(o, "next");
 	}
-	json_decref(o);
-	buf_free(&path);
 	return rc;
 }
 
 /* Whether any matches, by the node's own state.  A failure counts as none. */
 static bool has_any(struct session *s, struct pages *p)
 {
-	json_t *all = json_array();
+	json_auto_t *all = json_array();
 	bool has;
 
 	p->consistency = "local";
@@ -133,7 +131,6 @@ static bool has_any(struct session *s, struct pages *p)
 	       next_page(s, p, 1, all, NULL) == E_OK)
 		;
 	has = json_array_size(all) > 0;
-	json_decref(all);
 	buf_free(&p->filter);
 	return has;
 }
@@ -163,7 +160,7 @@ static enum code read_filter(struct buf *filter, const struct cli_args *a,
 	static const char *const texts[] = {
 	    "--source", "--issuer", "--namespace", "--cluster", "--pod"};
 	static const char *const ours[] = {"--profile", "--machine", "--after"};
-	struct buf id = {0};
+	CLEANUP(buf_free) struct buf id = {0};
 	enum code rc = add_shared(filter, a, e);
 
 	for (size_t i = 0; i < sizeof(ours) / sizeof(*ours); i++)
@@ -182,7 +179,6 @@ static enum code read_filter(struct buf *filter, const struct cli_args *a,
 	if (rc == E_OK && a->operands_n > 0 &&
 	    (rc = select_workload(&id, s, a->operands[0], e)) == E_OK)
 		url_query_add(filter, "identity", span_str((const char *)id.p));
-	buf_free(&id);
 	return rc;
 }
 
@@ -309,7 +305,7 @@ bool imported_is_serial(const char *text)
 static json_t *get_by_digits(struct session *s, const char *route,
     const char *text, const char *how, struct err *why)
 {
-	struct buf path = {0};
+	CLEANUP(buf_free) struct buf path = {0};
 	json_t *o = NULL;
 	char digits[VALUE_TEXT_MAX + 1];
 	int n = (int)digits_of(digits, text);
@@ -320,7 +316,6 @@ static json_t *get_by_digits(struct session *s, const char *route,
 	    client_get_json(s->client, (const char *)path.p, &o, why) != E_OK ||
 	    session_keep(s, o, why) != E_OK)
 		o = NULL;
-	buf_free(&path);
 	return o;
 }
 

@@ -15,7 +15,7 @@
 static enum code write_envelope(struct inquiry *in, struct err *e)
 {
 	const uint8_t nonce[CA_NONCE_LEN] = {0};
-	struct buf payload = {0};
+	CLEANUP(buf_free) struct buf payload = {0};
 	enum code rc =
 	    wire_admin_payload(&payload, buf_span(&in->s->trust_domain),
 		SPAN_EMPTY, nonce, 1, in->q.commands, in->q.n, e);
@@ -23,7 +23,6 @@ static enum code write_envelope(struct inquiry *in, struct err *e)
 	if (rc == E_OK)
 		rc = wire_signed_encode(
 		    &in->body, buf_span(&payload), NULL, 0, e);
-	buf_free(&payload);
 	return rc;
 }
 
@@ -258,8 +257,9 @@ static size_t source_for(
 static enum code carry(
     struct client *c, size_t from, size_t to, const char *key_id, struct err *e)
 {
-	struct client_answer crl = {0}, taken = {0};
-	struct buf path = {0};
+	CLEANUP(client_answer_free) struct client_answer crl = {0};
+	CLEANUP(client_answer_free) struct client_answer taken = {0};
+	CLEANUP(buf_free) struct buf path = {0};
 	enum code rc;
 
 	buf_add_str(&path, "/v1/crl?format=der");
@@ -277,9 +277,6 @@ static enum code carry(
 			.type = "application/pkix-crl",
 			.body = buf_span(&crl.body)},
 		    &taken, e);
-	client_answer_free(&crl);
-	client_answer_free(&taken);
-	buf_free(&path);
 	return rc;
 }
 

@@ -45,6 +45,7 @@ struct inquiry {
 enum code inquiry_open(struct inquiry **out, struct session *s,
     const struct inquiry_question *q, struct err *e) MUST_CHECK;
 void inquiry_close(struct inquiry *in); /* NULL is fine */
+CLEANUP_FOR(struct inquiry, inquiry_close)
 
 /* Asks all nodes at once, and sets in->facts.  patient: also those that have
  * not answered before.  Errors: as survey_run(). */

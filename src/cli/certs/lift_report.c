@@ -127,11 +127,10 @@ static void print_command(FILE *f, const struct aftermath *m, bool force)
 	if (force == m->lift->force && !cli_flag(a, "--lift")) {
 		(void)fprintf(f, "quorate submit %s", a->operands[0]);
 	} else {
-		struct buf options = {0};
+		CLEANUP(buf_free) struct buf options = {0};
 
 		target_options(&options, &m->lift->u.revoke);
 		(void)fprintf(f, "quorate revoke %.*s", SPAN_ARG(options));
-		buf_free(&options);
 		(void)fputs(force ? " --lift --force" : " --lift", f);
 	}
 	for (size_t i = 0; (context = cli_nth(a, "--kube-context", i)) != NULL;

@@ -5,6 +5,7 @@
 
 #include "base/fs.h"
 #include "ca/model/words.h"
+#include "cli/cleanup.h"
 #include "cli/term/input.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
@@ -15,7 +16,7 @@
 static enum code take_token(const struct cli_args *a, char **out, struct err *e)
 {
 	const char *file;
-	struct buf text;
+	CLEANUP(pki_wipe) struct buf text = {0};
 	enum code rc = cli_need(a, "--token-file", &file, e);
 
 	*out = NULL;
@@ -23,7 +24,6 @@ static enum code take_token(const struct cli_args *a, char **out, struct err *e)
 		return rc;
 	if (strcmp(file, "-") == 0)
 		file = "/dev/stdin";
-	buf_init(&text);
 	rc = input_token(file, TOKEN_MAX, &text, e);
 	if (rc == E_OK && (text.len == 0 || memchr(text.p, '\n', text.len)))
 		rc = err_set(e, E_INVAL,
@@ -35,7 +35,6 @@ static enum code take_token(const struct cli_args *a, char **out, struct err *e)
 		if (*out == NULL)
 			rc = err_set(e, E_INVAL, "%s is not text", file);
 	}
-	pki_wipe(&text);
 	return rc;
 }
 
@@ -66,11 +65,10 @@ static enum code new_key(
     const struct cli_args *a, const char *file, struct buf *csr, struct err *e)
 {
 	enum ca_key_kind kind;
-	EVP_PKEY *key = NULL;
-	struct buf pem;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
+	CLEANUP(pki_wipe) struct buf pem = {0};
 	enum code rc = key_kind(a, &kind, e);
 
-	buf_init(&pem);
 	if (rc == E_OK)
 		rc = pki_key_new(kind, &key, e);
 	if (rc == E_OK)
@@ -85,8 +83,6 @@ static enum code new_key(
 			    "overwritten: give --new-key another file name",
 			    file);
 	}
-	EVP_PKEY_free(key);
-	pki_wipe(&pem);
 	return rc;
 }
 
@@ -94,7 +90,7 @@ static enum code new_key(
 static enum code read_csr(
     const struct cli_args *a, const char *file, struct buf *pem, struct err *e)
 {
-	struct certfile f = {0};
+	CLEANUP(certfile_free) struct certfile f = {0};
 	struct span der;
 	enum code rc = input_items(a, file, CERTFILE_CSR,
 	    CERTFILE_KEY | CERTFILE_ENCRYPTED_KEY, &f, e);
@@ -103,7 +99,6 @@ static enum code read_csr(
 		rc = certfile_one(&f, CERTFILE_CSR, &der, e);
 	if (rc == E_OK)
 		rc = pki_pem_add(pem, "CERTIFICATE REQUEST", der, e);
-	certfile_free(&f);
 	return rc;
 }
 
@@ -160,11 +155,9 @@ static enum code ask(struct cli_args *a, struct session *s,
 {
 	const char *made = NULL;
 	char server[300];
-	struct buf csr, chain;
+	CLEANUP(buf_free) struct buf csr = {0}, chain = {0};
 	enum code rc;
 
-	buf_init(&csr);
-	buf_init(&chain);
 	rc = take_csr(a, &csr, &made, e);
 	r->csr = buf_span(&csr);
 	if (rc == E_OK)
@@ -173,8 +166,6 @@ static enum code ask(struct cli_args *a, struct session *s,
 		rc = print_leaf(a, buf_span(&chain), server, e);
 	if (rc != E_OK && made != NULL)
 		unlink(made);
-	buf_free(&csr);
-	buf_free(&chain);
 	return rc;
 }
 

@@ -275,18 +275,16 @@ static enum code carry_out(struct cli_args *a, struct session *s, struct err *e)
 
 static size_t count_issuers(const json_t *certs)
 {
-	json_t *seen = json_object();
+	json_auto_t *seen = json_object();
 	const json_t *cert;
-	size_t i, n;
+	size_t i;
 
 	json_array_foreach(certs, i, cert)
 	{
 		json_object_set_new(
 		    seen, output_string(cert, "issuer"), json_true());
 	}
-	n = json_object_size(seen);
-	json_decref(seen);
-	return n;
+	return json_object_size(seen);
 }
 
 static size_t count_revoked(const json_t *certs)
@@ -345,7 +343,7 @@ static enum code try_many(struct cli_args *a, struct session *s,
 static enum code run(struct cli_args *a, struct err *e)
 {
 	const char *reason = cli_value(a, "--reason");
-	struct buf keep = {0};
+	CLEANUP(buf_free) struct buf keep = {0};
 	struct ca_revoke r = {0};
 	struct session *s;
 	enum code rc = check_usage(a, e);
@@ -378,7 +376,6 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (rc == E_OK && cli_flag(a, "--dry-run") && !cli_flag(a, "--lift") &&
 	    !cli_flag(a, "--block-only"))
 		imported_warn_unrevoked(s, &r);
-	buf_free(&keep);
 	return rc;
 }
 

@@ -33,8 +33,7 @@ bool revoke_answer_is_nobody(const struct revocation *r)
 	struct session *s = r->s;
 	const struct ca_revoke *first = &r->commands[0].u.revoke;
 	struct ca_select scope = target_scope(first);
-	struct cutoff known = {0};
-	bool none;
+	CLEANUP(cutoff_free) struct cutoff known = {0};
 
 	if (r->again || s->change->outcome.replayed)
 		return false; /* a repeat counts nothing */
@@ -45,11 +44,9 @@ bool revoke_answer_is_nobody(const struct revocation *r)
 			       s->change->outcome.revoked_before ==
 			   0 &&
 		       !s->change->outcome.revoking;
-	none = deliver_revoked(s) == 0 &&
+	return deliver_revoked(s) == 0 &&
 	       cutoff_count(&known, s, r->commands, r->n, NULL) == E_OK &&
 	       known.certs + known.revoked_before == 0 && !known.partial;
-	cutoff_free(&known);
-	return none;
 }
 
 static const struct ca_revoke *block_of(const struct revocation *r)
@@ -61,11 +58,10 @@ static const struct ca_revoke *block_of(const struct revocation *r)
 
 static void print_block_command(FILE *f, const struct ca_revoke *block)
 {
-	struct buf options = {0};
+	CLEANUP(buf_free) struct buf options = {0};
 
 	target_options(&options, block);
 	(void)fprintf(f, "quorate revoke %.*s", SPAN_ARG(options));
-	buf_free(&options);
 }
 
 /* ---- Who refuses it ---- */
@@ -216,7 +212,7 @@ static const struct ca_cluster *unjudged(const struct session *s)
 static void print_as_server(
     FILE *f, struct session *s, const struct revocation *r)
 {
-	struct cutoff known = {0};
+	CLEANUP(cutoff_free) struct cutoff known = {0};
 	char until[32];
 
 	(void)fputs(" as a client. As a server it is still accepted", f);
@@ -225,7 +221,6 @@ static void print_as_server(
 		(void)fprintf(f, " until %s at the latest",
 		    time_said(until, known.until_s));
 	(void)fputs(", because no CRL lists it", f);
-	cutoff_free(&known);
 }
 
 /* The command revokes a cluster, and all clusters but that one refuse it. */

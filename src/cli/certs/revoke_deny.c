@@ -7,6 +7,7 @@
 #include "cli/change/change.h"
 #include "cli/certs/inquiry.h"
 #include "cli/certs/revoke_idle.h"
+#include "cli/cleanup.h"
 #include "cli/kube/deny_context.h"
 #include "cli/term/output.h"
 #include "deny/deny_marks.h"
@@ -66,7 +67,7 @@ static unsigned states_of(struct session *s, const char *rule)
 {
 	struct inquiry_question q = {.commands = s->change->commands, .n = 1};
 	struct deny_verdict clusters[VERDICT_CLUSTERS_MAX];
-	struct inquiry *in;
+	CLEANUP(inquiry_closep) struct inquiry *in = NULL;
 	unsigned states = 0;
 	size_t n = 0;
 
@@ -76,7 +77,6 @@ static unsigned states_of(struct session *s, const char *rule)
 		n = verdict_of_rule(&in->facts, clusters);
 	for (size_t i = 0; i < n; i++)
 		states |= 1U << clusters[i].state;
-	inquiry_close(in);
 	return states;
 }
 
@@ -136,7 +136,7 @@ static bool write_in(
  * another of the same name.  NULL: out of memory. */
 static json_t *delivered_blocks(const struct session *s)
 {
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	struct ca_envelope env;
 	json_t *blocks = json_object();
 
@@ -146,7 +146,6 @@ static json_t *delivered_blocks(const struct session *s)
 		json_decref(blocks);
 		blocks = NULL;
 	}
-	wire_free(mem);
 	return blocks;
 }
 

@@ -53,7 +53,7 @@ static uint64_t all_confirm(
 	uint64_t lowest = UINT64_MAX;
 
 	for (size_t i = 0; lowest != 0 && i < client_servers(c); i++) {
-		json_t *answer = NULL, *view = NULL;
+		json_auto_t *answer = NULL, *view = NULL;
 
 		if (client_get_json_at(c, i, path, &answer, NULL) != E_OK ||
 		    !is_in_force(answer, r) ||
@@ -62,8 +62,6 @@ static uint64_t all_confirm(
 			lowest = 0;
 		else if (output_number(view, "applied") < lowest)
 			lowest = output_number(view, "applied");
-		json_decref(answer);
-		json_decref(view);
 	}
 	return lowest == UINT64_MAX ? 0 : lowest;
 }
@@ -74,11 +72,10 @@ static bool none_knows(struct client *c, const char *path)
 	bool none = true;
 
 	for (size_t i = 0; none && i < client_servers(c); i++) {
-		json_t *answer = NULL;
+		json_auto_t *answer = NULL;
 
 		none =
 		    client_get_json_at(c, i, path, &answer, NULL) == E_NOTFOUND;
-		json_decref(answer);
 	}
 	return none;
 }

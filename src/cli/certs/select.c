@@ -30,7 +30,8 @@ bool select_given(const struct cli_args *a)
 static enum code take_issuers(
     struct ca_select *out, json_t *view, const char *name, struct err *e)
 {
-	json_t *rows = json_array(), *row;
+	json_auto_t *rows = json_array();
+	json_t *row;
 	enum code rc = view_issuers(view, name, "", 0, rows, e);
 	size_t i;
 
@@ -44,7 +45,6 @@ static enum code take_issuers(
 			rc = hex_decode(out->issuers[out->issuers_n++],
 			    CA_KEY_ID_LEN, output_string(row, "key_id"), e);
 	}
-	json_decref(rows);
 	return rc;
 }
 

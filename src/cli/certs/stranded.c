@@ -149,7 +149,7 @@ static json_t *member(json_t *o, const char *name)
 
 static json_t *row_of(const struct reading *q, const json_t *cert)
 {
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 	json_t *row = NULL;
 
 	cutoff_holder(&name, cert);
@@ -165,7 +165,6 @@ static json_t *row_of(const struct reading *q, const json_t *cert)
 			!stranded_is_untrusted(q->status, cert) &&
 			    !is_suspended(q, cert),
 			"suspended", is_suspended(q, cert));
-	buf_free(&name);
 	return row;
 }
 
@@ -188,12 +187,11 @@ static const char *holder_of(const struct reading *q, const json_t *cert)
 static bool note(struct reading *q, const json_t *cert)
 {
 	const char *time = output_string(cert, "time");
-	json_t *key = json_sprintf("%s/%s", output_string(cert, "cluster"),
+	json_auto_t *key = json_sprintf("%s/%s", output_string(cert, "cluster"),
 	    output_string(cert, "uri"));
 	json_t *pod = member(
 	    member(q->workloads, json_string_value(key)), holder_of(q, cert));
 
-	json_decref(key);
 	if (json_object_get(pod, "first") == NULL ||
 	    is_before(time, output_string(pod, "first")))
 		json_set(pod, "first", json_string(time));

@@ -85,7 +85,7 @@ void suspension_print_pods(
 {
 	size_t n = json_array_size(pods);
 	bool all = cli_flag(s->args, "--verbose");
-	json_t *shown = json_array();
+	json_auto_t *shown = json_array();
 
 	for (size_t i = 0; i < n && (all || i < PODS_SHOWN); i++)
 		(void)json_array_append(shown, json_array_get(pods, i));
@@ -95,7 +95,6 @@ void suspension_print_pods(
 	}
 	if (json_array_size(shown) < n)
 		(void)fprintf(f, "--verbose lists %zu more.\n", n - PODS_SHOWN);
-	json_decref(shown);
 }
 
 /* ---- In words ---- */
@@ -127,7 +126,7 @@ void suspension_warn(FILE *f, const struct ca_view *v, const struct ca_admin *c)
 {
 	for (size_t i = 0; c->kind == CA_ADMIN_SUSPEND && i < v->issuers_n;
 	     i++) {
-		struct buf line = {0};
+		CLEANUP(buf_free) struct buf line = {0};
 
 		if (!was_within_reach(v, &v->issuers[i], c))
 			continue;
@@ -137,7 +136,6 @@ void suspension_warn(FILE *f, const struct ca_view *v, const struct ca_admin *c)
 		    "%.*s --dry-run\n",
 		    SPAN_ARG(v->issuers[i].name), SPAN_ARG(v->issuers[i].name));
 		output_warnings(f, buf_span(&line));
-		buf_free(&line);
 	}
 }
 

@@ -6,6 +6,7 @@
 #include "ca/apply/standing.h"
 #include "ca/model/heirs.h"
 #include "cli/certs/suspension.h"
+#include "cli/cleanup.h"
 #include "cli/session/others.h"
 #include "cli/session/standing.h"
 #include "cli/session/view.h"
@@ -81,7 +82,7 @@ static enum code removed_by(const struct facts *f,
     const struct ca_trust_entry *t, uint64_t *node, struct err *e)
 {
 	struct ca_entry *en = malloc(sizeof(*en));
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	enum code rc;
 
 	if (en == NULL)
@@ -95,7 +96,6 @@ static enum code removed_by(const struct facts *f,
 		if (one != 0 && suspension_names(f->v, f->c, one))
 			*node = one;
 	}
-	wire_free(mem);
 	free(en);
 	return rc;
 }

@@ -180,13 +180,12 @@ static void print_lagging(FILE *f, const struct round *r)
 
 static void print_answer(FILE *f, const struct round *r)
 {
-	struct buf whose = {0};
+	CLEANUP(buf_free) struct buf whose = {0};
 
 	suspension_name(&whose, r->v, r->sent->command);
 	(void)fprintf(f, "The suspension of %.*s is %s%s", SPAN_ARG(whose),
 	    is_lift(r) ? "lifted" : "in force",
 	    r->sent->index != 0 ? LOGGED_AT(r->s->args, r->sent->index) : "");
-	buf_free(&whose);
 	if (!is_everywhere(r))
 		print_lagging(f, r);
 	else

@@ -16,10 +16,9 @@
 
 static void add_text(struct buf *out, struct span text, unsigned look)
 {
-	json_t *value = json_span(text);
+	json_auto_t *value = json_span(text);
 
 	look_add(out, value, look);
-	json_decref(value);
 }
 
 struct ca_select target_scope(const struct ca_revoke *r)
@@ -81,13 +80,12 @@ void target_name(struct buf *out, const struct ca_revoke *r)
 
 void target_print(FILE *f, const struct ca_revoke *r)
 {
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 
 	target_name(&name, r);
 	if (name.len > 0 && r->by != CA_REVOKE_IDENTITY)
 		name.p[0] = (uint8_t)(name.p[0] - 'a' + 'A');
 	(void)fprintf(f, "%.*s", SPAN_ARG(name));
-	buf_free(&name);
 }
 
 static void add_option(struct buf *out, const char *option, struct span value)
@@ -136,7 +134,7 @@ static void add_command(
 {
 	const struct ca_revoke *r = &c->u.revoke;
 	char serial[2 * CA_SERIAL_LEN + 1];
-	struct buf options = {0};
+	CLEANUP(buf_free) struct buf options = {0};
 
 	hex_encode(serial, r->serial, CA_SERIAL_LEN);
 	if (r->by == CA_REVOKE_SERIAL)
@@ -155,7 +153,6 @@ static void add_command(
 	add_option(&options, "--comment", r->comment);
 	buf_printf(out, "quorate revoke %.*s", SPAN_ARG(options));
 	out->failed |= options.failed;
-	buf_free(&options);
 }
 
 void target_command(struct buf *out, const struct ca_admin *c)
@@ -180,7 +177,7 @@ struct known {
 static enum code note_names(void *arg, json_t *certs, struct err *e)
 {
 	struct known *k = arg;
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 
 	for (size_t i = 0; i < json_array_size(certs); i++) {
 		const json_t *cert = json_array_get(certs, i);
@@ -193,7 +190,6 @@ static enum code note_names(void *arg, json_t *certs, struct err *e)
 			name.p[strcspn((const char *)name.p, "/")] = '\0';
 		json_set(k->names, (const char *)name.p, json_true());
 	}
-	buf_free(&name);
 	return json_failed(k->names) ? err_nomem(e) : E_OK;
 }
 
@@ -222,7 +218,7 @@ static enum code note_pods(void *arg, json_t *certs, struct err *e)
 static bool tell_uids(FILE *f, struct session *s, struct span name)
 {
 	struct named_pods p = {name, json_object()};
-	struct buf lines = {0};
+	CLEANUP(buf_free) struct buf lines = {0};
 	const char *uid;
 	json_t *cert;
 	bool partial, any;
@@ -244,7 +240,6 @@ static bool tell_uids(FILE *f, struct session *s, struct span name)
 		(void)fprintf(f,
 		    " That is a pod's name, but --pod takes its UID:\n%.*s",
 		    SPAN_ARG(lines));
-	buf_free(&lines);
 	json_decref(p.found);
 	return any;
 }
@@ -254,7 +249,7 @@ static bool find_nearest(
     struct buf *out, struct session *s, const struct ca_revoke *r)
 {
 	struct known k = {json_object(), r->by != CA_REVOKE_IDENTITY};
-	struct buf typed = {0};
+	CLEANUP(buf_free) struct buf typed = {0};
 	struct near near = {0};
 	struct err why;
 	bool partial;
@@ -274,33 +269,29 @@ static bool find_nearest(
 	if (near.best != NULL && json_object_get(k.names, near.word) == NULL)
 		buf_add_str(out, near.best);
 	json_decref(k.names);
-	buf_free(&typed);
 	return out->len > 0;
 }
 
 void target_tell_nearest(FILE *f, struct session *s, struct span identity)
 {
 	const struct ca_revoke r = {.by = CA_REVOKE_IDENTITY, .what = identity};
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 
 	if (find_nearest(&name, s, &r))
 		(void)fprintf(f, "Did you mean %.*s?\n", SPAN_ARG(name));
-	buf_free(&name);
 }
 
 void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r)
 {
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 
 	target_name(&name, r);
 	(void)fprintf(f, "No unexpired certificate matched %.*s%s.",
 	    SPAN_ARG(name),
 	    s->local != NULL ? " at the nodes that answered" : "");
 	buf_clear(&name);
-	if (r->by == CA_REVOKE_POD && tell_uids(f, s, r->what)) {
-		buf_free(&name);
+	if (r->by == CA_REVOKE_POD && tell_uids(f, s, r->what))
 		return;
-	}
 	if (find_nearest(&name, s, r))
 		(void)fprintf(f, " Did you mean %.*s?\n", SPAN_ARG(name));
 	else if (r->by == CA_REVOKE_SERIAL)
@@ -310,5 +301,4 @@ void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r)
 	else
 		(void)fputs(
 		    " Check the spelling with `quorate cert list`.\n", f);
-	buf_free(&name);
 }

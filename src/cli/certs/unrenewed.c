@@ -37,7 +37,7 @@ static void need(struct reading *q, struct span ns)
 
 static bool join(struct group *g, const json_t *cert)
 {
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 
 	if (strcmp(output_string(cert, "not_after"), g->until) > 0)
 		(void)snprintf(g->until, sizeof(g->until), "%s",
@@ -45,7 +45,6 @@ static bool join(struct group *g, const json_t *cert)
 	cutoff_holder(&name, cert);
 	json_set(
 	    g->workloads, name.failed ? "" : (const char *)name.p, json_true());
-	buf_free(&name);
 	return !json_failed(g->workloads);
 }
 

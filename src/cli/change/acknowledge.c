@@ -84,7 +84,7 @@ enum code acknowledge_run(struct cli_args *a, struct err *e)
 {
 	uint64_t action, index = 0;
 	struct session *s;
-	json_t *rows;
+	json_auto_t *rows = NULL;
 	enum code rc = cli_number(a->operands[0], &action, e);
 
 	if (rc != E_OK ||
@@ -94,10 +94,7 @@ enum code acknowledge_run(struct cli_args *a, struct err *e)
 	rc = describe(s, action, rows, e);
 	if (rc == E_OK)
 		rc = submit(s, action, &index, e);
-	if (rc == E_OK)
-		rc = print_done(a, action, rows, index, e);
-	json_decref(rows);
-	return rc;
+	return rc == E_OK ? print_done(a, action, rows, index, e) : rc;
 }
 
 void acknowledge_own(struct cli_args *a, uint64_t index)

@@ -52,7 +52,7 @@ static enum code use_all(struct session *s, struct err *e)
 enum code address_connect(
     struct session *s, struct span host, uint32_t port, struct err *e)
 {
-	struct buf trusted = {0};
+	CLEANUP(buf_free) struct buf trusted = {0};
 	struct span rest, server;
 	struct local_choice c;
 	enum code rc;
@@ -67,7 +67,6 @@ enum code address_connect(
 		buf_add_u8(&s->former_names, 0);
 		add_server(s, host, port != 0 ? port : its_port);
 	}
-	buf_free(&trusted);
 	s->moved = true;
 	if ((rc = buf_check(&s->former_names, e)) != E_OK ||
 	    (rc = use_all(s, e)) != E_OK ||
@@ -88,13 +87,12 @@ static enum code ask_once(const struct session *s, const char *server,
     struct span api_key, struct err *e)
 {
 	struct client *c;
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	enum code rc = session_client_of(s, server, api_key, &c, e);
 
 	if (rc != E_OK)
 		return rc;
 	rc = client_get_json(c, "/v1/status", &o, e);
-	json_decref(o);
 	client_close(c);
 	return rc;
 }
@@ -138,15 +136,13 @@ static bool tell_one(struct client *c, size_t server, void *arg)
 	    .path = "/v1/address",
 	    .type = "application/octet-stream",
 	    .body = ch->signed_msg};
-	struct client_answer answer = {0};
-	json_t *status;
+	CLEANUP(client_answer_free) struct client_answer answer = {0};
+	json_auto_t *status = NULL;
 
 	t->rc = client_get_json(c, "/v1/status", &status, &t->why);
 	t->id = output_number(status, "id");
-	json_decref(status);
 	if (t->rc == E_OK)
 		t->rc = client_call(c, &r, &answer, &t->why);
-	client_answer_free(&answer);
 	return false;
 }
 

@@ -12,6 +12,7 @@
 #include "ca/apply/suspend.h"
 #include "ca/model/blocks.h"
 #include "cli/change/change.h"
+#include "cli/cleanup.h"
 #include "cli/session/audit.h"
 #include "cli/session/local.h"
 #include "cli/session/survey.h"
@@ -209,7 +210,7 @@ static bool post(struct client *c, struct target *t, struct span signed_msg)
 	    .type = "application/octet-stream",
 	    .body = signed_msg,
 	    .once = true};
-	json_t *answer;
+	json_auto_t *answer = NULL;
 	enum code rc = client_json(c, 0, &r, &answer, &t->why);
 
 	if (json_is_true(json_object_get(answer, "journaled")))
@@ -220,7 +221,6 @@ static bool post(struct client *c, struct target *t, struct span signed_msg)
 	json_decref(t->revoked);
 	t->revoked = json_incref(json_object_get(answer, "revoked"));
 	t->blocks = output_number(answer, "blocks") > 0;
-	json_decref(answer);
 	return rc != E_CONFLICT;
 }
 
@@ -310,17 +310,15 @@ static enum code ask_targets(struct delivery *d, struct err *e)
 static bool has_nonce(const json_t *act, const uint8_t *nonce)
 {
 	struct ca_entry *en = malloc(sizeof(*en));
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	struct ca_trust_entry t;
-	struct buf raw = {0};
+	CLEANUP(buf_free) struct buf raw = {0};
 	bool same = en != NULL &&
 		    json_entry_read(act, &t, &raw, NULL) == E_OK &&
 		    wire_entry_decode(t.raw, en, &mem, NULL) == E_OK &&
 		    en->kind == CA_ADMIN &&
 		    memcmp(en->u.admin.nonce, nonce, CA_NONCE_LEN) == 0;
 
-	wire_free(mem);
-	buf_free(&raw);
 	free(en);
 	return same;
 }
@@ -330,8 +328,9 @@ static bool has_nonce(const json_t *act, const uint8_t *nonce)
 static void find_in_log(struct delivery *d)
 {
 	struct ca_envelope *env = malloc(sizeof(*env));
-	json_t *acts = json_array(), *act, *found = NULL;
-	struct wire_memory *mem = NULL;
+	json_auto_t *acts = json_array();
+	json_t *act, *found = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	size_t i;
 
 	if (env != NULL &&
@@ -348,8 +347,6 @@ static void find_in_log(struct delivery *d)
 		d->s->change->outcome.replayed = true;
 		d->s->change->outcome.revoked = output_number(found, "revoked");
 	}
-	wire_free(mem);
-	json_decref(acts);
 	free(env);
 }
 
@@ -605,7 +602,7 @@ static enum code deliver(struct delivery *d, const char *look, struct err *e)
 
 static void read_kind(struct delivery *d)
 {
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	struct ca_envelope env;
 
 	if (wire_envelope_decode(d->signed_msg, &env, &mem, NULL) == E_OK) {
@@ -613,7 +610,6 @@ static void read_kind(struct delivery *d)
 		d->is_suspension =
 		    ca_suspension_in(env.commands, env.commands_n) != NULL;
 	}
-	wire_free(mem);
 }
 
 enum code deliver_send(struct session *s, struct span signed_msg,

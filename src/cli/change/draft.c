@@ -65,7 +65,7 @@ static enum code copy(struct part *p, const struct ca_view *v,
     struct err *e)
 {
 	static const uint8_t nonce[CA_NONCE_LEN];
-	struct buf payload = {0}, msg = {0};
+	CLEANUP(buf_free) struct buf payload = {0}, msg = {0};
 	struct ca_envelope env = {0};
 	enum code rc = wire_admin_payload(
 	    &payload, v->trust_domain, SPAN_EMPTY, nonce, 0, commands, n, e);
@@ -78,8 +78,6 @@ static enum code copy(struct part *p, const struct ca_view *v,
 		rc = wire_envelope_decode(buf_span(&msg), &env, memory, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++)
 		p->commands[p->n + i] = env.commands[i];
-	buf_free(&payload);
-	buf_free(&msg);
 	return rc;
 }
 
@@ -160,7 +158,7 @@ static enum code sign_part(struct session *s, const struct ca_view *v,
 
 enum code draft_write(struct session *s, struct err *e)
 {
-	struct buf trust = {0}, acts = {0};
+	CLEANUP(buf_free) struct buf trust = {0}, acts = {0};
 	const struct ca_view *v;
 	uint32_t wanted = 0;
 	enum code rc;
@@ -186,7 +184,5 @@ enum code draft_write(struct session *s, struct err *e)
 		servers_expected_add(s, s->change->draft->trust.commands,
 		    s->change->draft->trust.n);
 	end_draft(s);
-	buf_free(&trust);
-	buf_free(&acts);
 	return rc;
 }

@@ -68,7 +68,8 @@ bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
  * False: it does not answer, or memory is short. */
 static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
 {
-	json_t *status, *row;
+	json_auto_t *status = NULL;
+	json_t *row;
 	bool ok = true;
 	char name[80];
 	size_t i;
@@ -84,7 +85,6 @@ static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
 			ok = json_object_set_new(
 				 found, name, json_string("other_ca")) == 0;
 	}
-	json_decref(status);
 	return ok;
 }
 
@@ -100,21 +100,20 @@ static bool add_lacking(
 
 static bool has_merged(struct client *c, size_t server, struct backlog *left)
 {
-	json_t *status;
+	json_auto_t *status = NULL;
 	uint64_t n;
 
 	if (client_get_json_at(c, server, "/v1/status", &status, NULL) != E_OK)
 		return false;
 	n = output_number(json_object_get(status, "offline"), "journaled");
 	left->records += n;
-	json_decref(status);
 	return n == 0;
 }
 
 static bool node_is_out(struct client *c, size_t server, uint64_t index,
     enum everywhere_what what, json_t *found, struct backlog *left)
 {
-	json_t *view;
+	json_auto_t *view = NULL;
 	bool out;
 
 	if (what == EVERYWHERE_JOURNALS)
@@ -129,7 +128,6 @@ static bool node_is_out(struct client *c, size_t server, uint64_t index,
 	else if (out && what != EVERYWHERE_ROOTS &&
 		 json_is_integer(json_object_get(view, "published")))
 		out = add_lacking_1_0(c, server, found);
-	json_decref(view);
 	return out;
 }
 
@@ -230,10 +228,9 @@ static enum code report_lacking(FILE *f, json_t *found,
 static enum code name_missing(struct client *c, const bool *published,
     unsigned waited_s, const char *done, struct err *e)
 {
-	struct buf names;
+	CLEANUP(buf_free) struct buf names = {0};
 	enum code rc;
 
-	buf_init(&names);
 	for (size_t i = 0; i < client_servers(c); i++)
 		if (!published[i])
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
@@ -242,7 +239,6 @@ static enum code name_missing(struct client *c, const bool *published,
 	    "%s, but after %u s these nodes have not published it or are "
 	    "unreachable: %.*s; `quorate status` shows why",
 	    done, waited_s, (int)names.len, (const char *)names.p);
-	buf_free(&names);
 	return rc;
 }
 

@@ -10,6 +10,7 @@
 #include "cli/keys/pkcs11_uri.h"
 #include "cli/change/order_optional.h"
 #include "cli/change/signers.h"
+#include "cli/cleanup.h"
 #include "cli/term/shell_word.h"
 #include "datadir/datadir.h"
 #include "wire/wire.h"
@@ -23,13 +24,10 @@
 static enum code save(
     const char *path, const struct order_blocks *b, struct err *e)
 {
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	enum code rc = order_file_text(&pem, b, e);
 
-	if (rc == E_OK)
-		rc = fs_create(path, buf_span(&pem), 0644, e);
-	buf_free(&pem);
-	return rc;
+	return rc == E_OK ? fs_create(path, buf_span(&pem), 0644, e) : rc;
 }
 
 enum code order_save(const char *path, struct span signed_msg, struct err *e)
@@ -101,16 +99,14 @@ static bool has_pin(const struct cli_args *a)
 /* Without this note, submit prints only the command's name. */
 static void keep_command(const struct session *s, struct span signed_msg)
 {
-	struct wire_memory *mem = NULL;
-	struct buf line = {0};
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
+	CLEANUP(buf_free) struct buf line = {0};
 	struct ca_envelope env;
 
 	shell_command(&line, s->args);
 	if (!line.failed &&
 	    wire_envelope_decode(signed_msg, &env, &mem, NULL) == E_OK)
 		order_note_put(s, env.nonce, buf_span(&line));
-	wire_free(mem);
-	buf_free(&line);
 }
 
 /* ---- The request ---- */
@@ -129,7 +125,7 @@ static void add_afterwards(struct buf *out, const struct session *s)
 enum code order_write(const struct session *s, struct order_blocks b,
     char name[ORDER_NAME_MAX], struct err *e)
 {
-	struct buf afterwards = {0};
+	CLEANUP(buf_free) struct buf afterwards = {0};
 	enum code rc;
 
 	order_optional_drop(s->change->copy_to);
@@ -139,7 +135,6 @@ enum code order_write(const struct session *s, struct order_blocks b,
 		rc = s->change->copy_to != NULL
 			 ? save(s->change->copy_to, &b, e)
 			 : order_file_create(&b, name, e);
-	buf_free(&afterwards);
 	return rc;
 }
 
@@ -149,7 +144,7 @@ static enum code ask_approval(const struct ca_view *v,
 {
 	struct span operand = file.len <= OPERAND_MAX ? file : span_str("FILE");
 	size_t has = signers_count(v, env);
-	struct buf names = {0};
+	CLEANUP(buf_free) struct buf names = {0};
 
 	buf_add_str(&names, " (");
 	if (signers_names(&names, v, env, false) == 0 || names.len > NAMES_MAX ||
@@ -164,7 +159,6 @@ static enum code ask_approval(const struct ca_view *v,
 	    has == 0 ? ", because your role may not sign it" : "", wanted - has,
 	    signers_role(env), SPAN_ARG(names), SPAN_ARG(operand),
 	    SPAN_ARG(operand));
-	buf_free(&names);
 	return E_DENIED;
 }
 
@@ -173,8 +167,8 @@ enum code order_put(struct session *s, struct span signed_msg, struct span next,
 {
 	struct order_blocks b = {.order = signed_msg, .next = next};
 	char name[ORDER_NAME_MAX];
-	struct buf word = {0};
-	struct wire_memory *mem = NULL;
+	CLEANUP(buf_free) struct buf word = {0};
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	const struct ca_view *v;
 	struct ca_envelope env;
 	enum code rc = order_write(s, b, name, e);
@@ -189,7 +183,5 @@ enum code order_put(struct session *s, struct span signed_msg, struct span next,
 	if ((rc = ca_replay_view(s->trust, &v, e)) == E_OK &&
 	    (rc = wire_envelope_decode(signed_msg, &env, &mem, e)) == E_OK)
 		rc = ask_approval(v, &env, wanted, buf_span(&word), e);
-	wire_free(mem);
-	buf_free(&word);
 	return rc;
 }

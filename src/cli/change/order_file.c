@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "base/scope.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "pki/pem_blocks.h"
@@ -155,13 +156,10 @@ enum code order_file_parse(
 
 enum code order_file_read(struct order_file *f, const char *path, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = text_file_read(path, FILE_MAX, &text, e);
 
-	if (rc == E_OK)
-		rc = order_file_parse(f, buf_span(&text), e);
-	buf_free(&text);
-	return rc;
+	return rc == E_OK ? order_file_parse(f, buf_span(&text), e) : rc;
 }
 
 enum code order_file_check_time(const struct order_file *f, struct err *e)
@@ -230,7 +228,7 @@ enum code order_file_create(
     const struct order_blocks *b, char name[ORDER_NAME_MAX], struct err *e)
 {
 	uint8_t sum[SHA256_LEN];
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	char hex[9];
 	enum code rc = order_file_text(&text, b, e);
 
@@ -239,7 +237,6 @@ enum code order_file_create(
 	(void)snprintf(name, ORDER_NAME_MAX, "order-%s.pem", hex);
 	if (rc == E_OK)
 		rc = fs_create(name, buf_span(&text), 0644, e);
-	buf_free(&text);
 	return rc == E_OK
 		   ? rc
 		   : err_wrap(e, rc, "cannot write the approval request");

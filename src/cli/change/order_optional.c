@@ -32,7 +32,7 @@ void order_optional_sign(
     struct session *s, const struct ca_admin *commands, size_t n)
 {
 	const struct ca_view *v;
-	struct buf msg = {0};
+	CLEANUP(buf_free) struct buf msg = {0};
 
 	if (session_seen(s, &v, NULL) != E_OK ||
 	    pki_envelope_sign(&msg, s->key, v->trust_domain,
@@ -42,7 +42,6 @@ void order_optional_sign(
 		clock_unix_ms() + ORDER_LIFE_MS, commands, n, NULL) != E_OK)
 		buf_clear(&msg);
 	order_optional_keep(s, buf_span(&msg));
-	buf_free(&msg);
 }
 
 /* ---- The file ---- */

@@ -7,6 +7,7 @@
 #include "ca/apply/rebase.h"
 #include "ca/apply/superseded.h"
 #include "ca/model/words.h"
+#include "cli/cleanup.h"
 #include "cli/session/served.h"
 #include "json/json.h"
 #include "pki/crl_notice.h"
@@ -190,7 +191,7 @@ static enum code fetch_notices(struct client *c, struct buf *out, struct err *e)
 	bool answered = false;
 
 	for (size_t i = 0; i < client_servers(c); i++) {
-		json_t *status = NULL;
+		json_auto_t *status = NULL;
 
 		if (client_get_json_at(c, i, "/v1/status", &status, &why) ==
 		    E_OK) {
@@ -201,7 +202,6 @@ static enum code fetch_notices(struct client *c, struct buf *out, struct err *e)
 			    text == NULL || base64_decode(out, span_str(text),
 						BASE64_STD, &why) == E_OK;
 		}
-		json_decref(status);
 	}
 	return answered ? buf_check(out, e) : err_copy(e, why.code, &why);
 }
@@ -315,8 +315,8 @@ static enum code check_single_paths(const struct trial *t, struct err *e)
 static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
 {
 	const struct ca_view *before, *after;
-	struct certfile published = {0};
-	struct buf crls = {0}, notices = {0};
+	CLEANUP(certfile_free) struct certfile published = {0};
+	CLEANUP(buf_free) struct buf crls = {0}, notices = {0};
 	enum code rc;
 
 	if ((rc = ca_replay_view(t->s->trust, &before, e)) != E_OK ||
@@ -335,9 +335,6 @@ static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
 	    (rc = check_size(t, e)) == E_OK &&
 	    (rc = check_notices(t, &notices, e)) == E_OK)
 		rc = check_single_paths(t, e);
-	buf_free(&notices);
-	buf_free(&crls);
-	certfile_free(&published);
 	return rc;
 }
 
@@ -352,7 +349,7 @@ enum code precheck(struct session *s, const struct ca_admin *commands, size_t n,
     struct span decided_on, struct err *e)
 {
 	struct trial t = {.s = s, .now_s = clock_unix_ms() / 1000};
-	struct ca_replay *next = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *next = NULL;
 	struct err refusal = {0};
 	bool wanted = false;
 	size_t applied = 0;
@@ -376,7 +373,6 @@ enum code precheck(struct session *s, const struct ca_admin *commands, size_t n,
 		applied++;
 	if (applied == n)
 		rc = compare(&t, next, e);
-	ca_replay_close(next);
 	if (rc == E_OK || !t.forced)
 		return rc;
 	fputs("Warning: the chains in use could not be checked.\n", s->err);

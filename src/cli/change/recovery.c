@@ -36,13 +36,12 @@ static enum code find_undone(struct recovery *r, const struct session *s,
 	for (rc = ca_replay_view(s->trust, &v, e);
 	     rc == E_OK && i < json_array_size(known); i++) {
 		struct ca_trust_entry t;
-		struct buf raw = {0};
+		CLEANUP(buf_free) struct buf raw = {0};
 
 		rc = json_entry_read(json_array_get(known, i), &t, &raw, e);
 		if (rc == E_OK)
 			rc = acts_add(r->undone, v, &t, ACTS_UNCOUNTED, e);
 		r->trust_lost = t.index;
-		buf_free(&raw);
 	}
 	return rc;
 }
@@ -279,7 +278,7 @@ static bool is_admin(const struct ca_view *v, struct span spki)
 enum code recovery_check_signer(
     const struct recovery *r, const struct session *s, struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = pki_key_spki(&spki, s->key, e);
 
 	if (rc == E_OK && !is_admin(r->view, buf_span(&spki)))
@@ -288,7 +287,6 @@ enum code recovery_check_signer(
 		    "this log; use the directory of an operator who had it at "
 		    "the log's end (--identity)",
 		    s->dir);
-	buf_free(&spki);
 	return rc;
 }
 
@@ -461,7 +459,8 @@ static json_t *statement(const struct recovery *r)
 enum code recovery_block(struct buf *out, const struct recovery *r,
     const struct ca_replay *trust, struct err *e)
 {
-	json_t *list, *o;
+	json_t *list;
+	json_auto_t *o = NULL;
 	char *text;
 	enum code rc =
 	    json_trust(ca_replay_state(trust), 0, SIZE_MAX, &list, e);
@@ -476,7 +475,6 @@ enum code recovery_block(struct buf *out, const struct recovery *r,
 	text = json_failed(o) ? NULL : json_dumps(o, JSON_COMPACT);
 	rc = text != NULL && buf_add_str(out, text) ? E_OK : err_nomem(e);
 	free(text);
-	json_decref(o);
 	return rc;
 }
 
@@ -494,13 +492,12 @@ static const struct ca_node *staying(
 enum code recovery_read_request(struct recovery *r, const struct session *s,
     struct span block, const struct ca_envelope *env, struct err *e)
 {
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	enum code rc = json_need_object(block, &o, e);
 
 	if (rc == E_OK)
 		rc = recovery_read(r, s, o,
 		    strcmp(output_string(o, "kind"), "restore") == 0, e);
-	json_decref(o);
 	if (rc == E_OK) /* the signer is then told to delete SESSION_TRUST */
 		(void)recovery_keep_revoked(r, s);
 	if (rc == E_OK)

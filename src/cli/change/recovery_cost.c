@@ -65,20 +65,18 @@ static void count(const struct recovery *r, const struct ca_view *after,
 
 static void print_holders(FILE *f, json_t *holders)
 {
-	struct buf names = {0};
+	CLEANUP(buf_free) struct buf names = {0};
 	const char *id;
 	json_t *value;
 
 	json_object_foreach(holders, id, value)
 	{
-		json_t *name = json_string(id);
+		json_auto_t *name = json_string(id);
 
 		buf_add_str(&names, names.len > 0 ? ", " : "");
 		look_add(&names, name, AS_NAME);
-		json_decref(name);
 	}
 	(void)fprintf(f, "%.*s.\n", SPAN_ARG(names));
-	buf_free(&names);
 }
 
 /* False if none is revoked. */

@@ -249,11 +249,9 @@ static enum code post(struct session *s, struct span signed_msg, struct err *e)
 	    .type = "application/octet-stream",
 	    .body = signed_msg,
 	    .once = true};
-	struct client_answer answer = {0};
-	enum code rc = client_call(s->client, &r, &answer, e);
+	CLEANUP(client_answer_free) struct client_answer answer = {0};
 
-	client_answer_free(&answer);
-	return rc;
+	return client_call(s->client, &r, &answer, e);
 }
 
 /* A survivor whose log has refused the order says so to a repeat. */

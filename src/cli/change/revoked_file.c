@@ -45,7 +45,7 @@ bool revoked_among(const json_t *acts, const struct ca_issuer *is)
 static enum code load(const char *dir, json_t **out, struct err *e)
 {
 	char path[PATH_MAX];
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = fs_join(path, sizeof(path), dir, SESSION_REVOKED, e);
 
 	*out = NULL;
@@ -53,7 +53,6 @@ static enum code load(const char *dir, json_t **out, struct err *e)
 		rc = fs_read(path, CLIENT_BODY_MAX, &text, e);
 	if (rc == E_OK)
 		*out = json_loadb((const char *)text.p, text.len, 0, NULL);
-	buf_free(&text);
 	if (rc == E_NOTFOUND)
 		return (*out = json_array()) == NULL ? err_nomem(e) : E_OK;
 	if (rc == E_OK && !json_is_array(*out))
@@ -68,7 +67,7 @@ static enum code load(const char *dir, json_t **out, struct err *e)
 enum code revoked_file_recall(
     const char *dir, const struct ca_view *v, json_t *acts, struct err *e)
 {
-	json_t *kept;
+	json_auto_t *kept = NULL;
 	enum code rc = load(dir, &kept, e);
 
 	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++) {
@@ -80,7 +79,6 @@ enum code revoked_file_recall(
 		    json_array_append(acts, act) != 0)
 			rc = err_nomem(e);
 	}
-	json_decref(kept);
 	return rc;
 }
 
@@ -97,7 +95,7 @@ static enum code save(const char *dir, const json_t *kept, struct err *e)
 
 enum code revoked_file_keep(const char *dir, const json_t *acts, struct err *e)
 {
-	json_t *kept;
+	json_auto_t *kept = NULL;
 	enum code rc = load(dir, &kept, e);
 	size_t had = json_array_size(kept);
 
@@ -111,6 +109,5 @@ enum code revoked_file_keep(const char *dir, const json_t *acts, struct err *e)
 	}
 	if (rc == E_OK && json_array_size(kept) > had)
 		rc = save(dir, kept, e);
-	json_decref(kept);
 	return rc;
 }

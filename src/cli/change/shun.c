@@ -102,7 +102,7 @@ static enum code ask_all(struct order *o, struct err *e)
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < client_servers(o->client) && rc == E_OK; i++) {
-		json_t *status;
+		json_auto_t *status = NULL;
 
 		if (client_get_json_at(
 			o->client, i, "/v1/status", &status, NULL) == E_OK) {
@@ -113,7 +113,6 @@ static enum code ask_all(struct order *o, struct err *e)
 				rc = check_kept(o, status,
 				    client_server_name(o->client, i), e);
 		}
-		json_decref(status);
 	}
 	return rc;
 }
@@ -130,7 +129,7 @@ static enum code tell_all(struct order *o, struct span signed_msg)
 	enum code rc = E_UNAVAILABLE;
 
 	for (size_t i = 0; i < client_servers(o->client); i++) {
-		struct client_answer answer = {0};
+		CLEANUP(client_answer_free) struct client_answer answer = {0};
 		struct asked *one = &o->servers[i];
 
 		one->took = client_call_at(
@@ -138,7 +137,6 @@ static enum code tell_all(struct order *o, struct span signed_msg)
 		one->agrees |= one->took;
 		if (one->took && !is_named(o, one->id))
 			rc = E_OK;
-		client_answer_free(&answer);
 	}
 	return rc;
 }
@@ -146,7 +144,7 @@ static enum code tell_all(struct order *o, struct span signed_msg)
 static enum code send_out(
     struct order *o, struct span signed_msg, struct err *e)
 {
-	struct buf why = {0};
+	CLEANUP(buf_free) struct buf why = {0};
 	enum code rc = tell_all(o, signed_msg);
 
 	if (rc == E_OK)
@@ -156,11 +154,9 @@ static enum code send_out(
 		    o->servers[i].took
 			? "accepted only by a node that is to be isolated"
 			: o->servers[i].why.text);
-	rc = err_set(e, E_UNAVAILABLE,
+	return err_set(e, E_UNAVAILABLE,
 	    "the command did not take effect on any node: %.*s", (int)why.len,
 	    (const char *)why.p);
-	buf_free(&why);
-	return rc;
 }
 
 static enum code sign(struct order *o, struct buf *out, struct err *e)
@@ -214,7 +210,7 @@ static enum code check_everywhere(const struct order *o, struct err *e)
  * to be isolated may be why there is no quorum. */
 static enum code send_own(struct order *o, struct err *e)
 {
-	struct buf signed_msg = {0};
+	CLEANUP(buf_free) struct buf signed_msg = {0};
 	const struct ca_view *v;
 	uint32_t wanted = 1;
 	enum code rc = sign(o, &signed_msg, e);
@@ -233,7 +229,6 @@ static enum code send_own(struct order *o, struct err *e)
 			rc = order_put(
 			    o->s, buf_span(&signed_msg), SPAN_EMPTY, wanted, e);
 	}
-	buf_free(&signed_msg);
 	return rc;
 }
 

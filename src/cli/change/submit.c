@@ -50,7 +50,7 @@ enum code session_send(struct session *s, struct span signed_msg,
 	    .type = "application/octet-stream",
 	    .body = signed_msg,
 	    .once = true};
-	json_t *answer = NULL;
+	json_auto_t *answer = NULL;
 	uint64_t at;
 	enum code rc = client_json(s->client, CLIENT_ANY, &r, &answer, e);
 
@@ -65,7 +65,6 @@ enum code session_send(struct session *s, struct span signed_msg,
 		    look);
 	else
 		session_why(s, rc, e);
-	json_decref(answer);
 	return rc;
 }
 
@@ -130,7 +129,7 @@ static enum code send_own(struct session *s, const struct ca_view *v,
     const struct ca_admin *commands, size_t n, const char *look,
     uint64_t *index, struct err *e)
 {
-	struct buf envelope = {0};
+	CLEANUP(buf_free) struct buf envelope = {0};
 	enum code rc =
 	    pki_envelope_sign(&envelope, s->key, buf_span(&s->trust_domain),
 		v != NULL && ca_changes_trust(commands[0].kind)
@@ -147,7 +146,6 @@ static enum code send_own(struct session *s, const struct ca_view *v,
 		rc = s->change->steps->review(s, commands, n, false, e);
 	if (rc == E_OK)
 		rc = send_signed(s, buf_span(&envelope), look, index, e);
-	buf_free(&envelope);
 	return rc;
 }
 

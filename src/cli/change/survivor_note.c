@@ -13,13 +13,12 @@
 static enum code read_notes(
     const struct session *s, json_t **all, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = datadir_get(s->dir, NOTE, &text, e);
 
 	*all = rc == E_OK ? json_loadb((const char *)text.p, text.len, 0, NULL)
 	       : rc == E_NOTFOUND ? json_array()
 				  : NULL;
-	buf_free(&text);
 	if (json_is_array(*all))
 		return E_OK;
 	json_decref(*all);
@@ -45,7 +44,7 @@ enum code survivor_note_other(const struct session *s,
     const struct survivor_note *next, uint64_t log_time_ms, uint64_t *other,
     struct err *e)
 {
-	json_t *all;
+	json_auto_t *all = NULL;
 	enum code rc = read_notes(s, &all, e);
 
 	*other = 0;
@@ -57,7 +56,6 @@ enum code survivor_note_other(const struct session *s,
 		    log_time_ms <= had.expires_ms + CLOCKS_DIFFER_MS)
 			*other = had.survivor;
 	}
-	json_decref(all);
 	return rc;
 }
 

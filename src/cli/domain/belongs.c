@@ -80,11 +80,10 @@ static enum code open_at(struct kube_node *k, const struct domain_file *f,
 /* A copy of another file may state a member's address for a blank node. */
 static enum code check_has_run(const struct kube_node *k, struct err *e)
 {
-	json_t *slice = NULL;
+	json_auto_t *slice = NULL;
 	enum code rc =
 	    kubectl_get(&k->kubectl, "endpointslice", DOMAIN_SLICE, &slice, e);
 
-	json_decref(slice);
 	if (rc == E_OK || kube_node_is_ready(k))
 		return E_OK;
 	return rc == E_NOTFOUND
@@ -122,7 +121,7 @@ enum code domain_check_founds(const struct domain_file *f, const char *dir,
     const struct cli_args *a, struct err *e)
 {
 	struct kube_node k = {0};
-	struct buf servers = {0};
+	CLEANUP(buf_free) struct buf servers = {0};
 	struct span first, known = SPAN_EMPTY, rest;
 	uint32_t port;
 	enum code rc = datadir_get(dir, "servers", &servers, e);
@@ -133,6 +132,5 @@ enum code domain_check_founds(const struct domain_file *f, const char *dir,
 	if (rc == E_OK)
 		rc = open_at(&k, f, &f->nodes[0], known, a, e);
 	kube_node_close(&k);
-	buf_free(&servers);
 	return rc == E_OK ? rc : refuse(f, e);
 }

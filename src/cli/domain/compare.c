@@ -79,7 +79,7 @@ static void compare_crl_urls(struct comparing *c)
 static void compare_root_key(struct comparing *c)
 {
 	const char *type = c->f->root.key, *uri = c->f->root.key_uri;
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	char word[WORDS_MAX];
 	uint32_t kind;
 
@@ -95,7 +95,6 @@ static void compare_root_key(struct comparing *c)
 		say(c, c->d->drift,
 		    "The root key is a file, although root.key-uri is set "
 		    "(quorate root rotate changes that)");
-	buf_free(&spki);
 }
 
 /* ---- Operators ---- */
@@ -227,7 +226,7 @@ static void compare_stated(struct comparing *c, const struct policy_plan *p)
 static void compare_omitted(struct comparing *c, const struct wanted *w)
 {
 	const struct policy_plan *p = wanted_plan(w);
-	json_t *lines = json_array();
+	json_auto_t *lines = json_array();
 
 	c->failed |= !policy_plan_lines(p, p->n, lines);
 	for (size_t i = 0; i < json_array_size(lines); i++)
@@ -235,7 +234,6 @@ static void compare_omitted(struct comparing *c, const struct wanted *w)
 		    "The file omits a setting, and its default would change "
 		    "this: %s",
 		    json_string_value(json_array_get(lines, i)));
-	json_decref(lines);
 	for (size_t i = 0; i < c->v->clusters_n; i++)
 		if (!c->v->clusters[i].removed &&
 		    !wanted_names(

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/values.h"
+#include "cli/cleanup.h"
 #include "cli/domain/belongs.h"
 #include "cli/keys/key_uri.h"
 #include "cli/kube/kube_node.h"
@@ -60,7 +61,7 @@ enum code domain_read_keys(
 static enum code backup_spki(
     const json_t *secret, struct buf *spki, struct err *e)
 {
-	struct buf pem = {0}, der = {0};
+	CLEANUP(buf_free) struct buf pem = {0}, der = {0};
 	enum code rc = json_base64_take(
 	    json_object_get(secret, "data"), "operator.pem", &pem, e);
 
@@ -68,8 +69,6 @@ static enum code backup_spki(
 		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e);
 	if (rc == E_OK)
 		rc = pki_cert_spki(spki, buf_span(&der), e);
-	buf_free(&pem);
-	buf_free(&der);
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc, "Secret " DOMAIN_BACKUP_SECRET);
 }
@@ -77,7 +76,7 @@ static enum code backup_spki(
 enum code domain_read_backup_key(struct domain_file *f, struct err *e)
 {
 	struct kubectl k = {.ns = DOMAIN_NAMESPACE};
-	json_t *secret = NULL;
+	json_auto_t *secret = NULL;
 	enum code rc;
 
 	if (f->backup.node == NULL)
@@ -88,7 +87,6 @@ enum code domain_read_backup_key(struct domain_file *f, struct err *e)
 		rc = backup_spki(secret, &f->backup.op.spki, e);
 	else if (rc == E_NOTFOUND)
 		rc = E_OK;
-	json_decref(secret);
 	return rc;
 }
 
@@ -97,7 +95,7 @@ enum code domain_read_backup_key(struct domain_file *f, struct err *e)
 static enum code check_domain(
     const struct domain_file *f, const char *dir, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	struct span rest, name = SPAN_EMPTY;
 	enum code rc = datadir_get(dir, "trust-domain", &text, e);
 
@@ -109,7 +107,6 @@ static enum code check_domain(
 		    "%s describes %s, but the operator directory %s belongs to "
 		    "%.*s; choose another with --identity",
 		    f->path, f->trust_domain, dir, SPAN_ARG(name));
-	buf_free(&text);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -152,7 +149,7 @@ enum code directory_begin(const struct domain_file *f, const char *dir,
 	    .trust_domain = span_str(f->trust_domain),
 	    .now_s = clock_unix_ms() / 1000};
 	char staged[PATH_MAX] = "";
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = datadir_must_be_free(dir, e);
 
 	if (rc == E_OK)
@@ -162,22 +159,17 @@ enum code directory_begin(const struct domain_file *f, const char *dir,
 	if (rc == E_OK)
 		rc = datadir_stage_end(staged, dir, e);
 	datadir_remove(staged);
-	buf_free(&spki);
 	return rc;
 }
 
 enum code directory_spki(const char *dir, struct buf *spki, struct err *e)
 {
-	struct buf pem = {0}, der = {0};
+	CLEANUP(buf_free) struct buf pem = {0}, der = {0};
 	enum code rc = datadir_get(dir, "operator.pem", &pem, e);
 
 	if (rc == E_OK)
 		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e);
-	if (rc == E_OK)
-		rc = pki_cert_spki(spki, buf_span(&der), e);
-	buf_free(&pem);
-	buf_free(&der);
-	return rc;
+	return rc == E_OK ? pki_cert_spki(spki, buf_span(&der), e) : rc;
 }
 
 /* ---- From the pin ---- */
@@ -252,9 +244,9 @@ enum code directory_complete(const struct domain_file *f,
     const struct cli_args *a, const char *dir, struct err *e)
 {
 	const struct client_request r = {.method = "GET", .path = "/v1/bundle"};
-	struct client_answer answer = {0};
+	CLEANUP(client_answer_free) struct client_answer answer = {0};
 	struct servers s = {0};
-	struct client *c = NULL;
+	CLEANUP(client_closep) struct client *c = NULL;
 	enum code rc;
 
 	if (directory_is_whole(dir))
@@ -275,8 +267,6 @@ enum code directory_complete(const struct domain_file *f,
 		    e, rc, "fetching the root that root.sha256 pins");
 	if (rc == E_OK)
 		rc = write_rest(dir, client_answered(c), client_root(c), e);
-	client_answer_free(&answer);
-	client_close(c);
 	return rc;
 }
 
@@ -311,17 +301,14 @@ static enum code write_public(const char *path, struct span spki, struct err *e)
 {
 	const char *slash = strrchr(path, '/');
 	char parent[PATH_MAX];
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	enum code rc = pki_pem_add(&pem, "PUBLIC KEY", spki, e);
 
 	if (rc == E_OK && slash != NULL && slash > path &&
 	    span_copy(
 		parent, sizeof(parent), span_of(path, (size_t)(slash - path))))
 		rc = fs_mkdirs(parent, 0755, e);
-	if (rc == E_OK)
-		rc = fs_create(path, buf_span(&pem), 0644, e);
-	buf_free(&pem);
-	return rc;
+	return rc == E_OK ? fs_create(path, buf_span(&pem), 0644, e) : rc;
 }
 
 /* One person with two keys could give both signatures unnoticed. */
@@ -349,7 +336,7 @@ static enum code take_key(const struct domain_file *f, const struct cli_args *a,
     const struct domain_operator *me, const char *dir, const char *path,
     struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = E_OK;
 
 	if (!directory_has_key(dir) && me->spki.len == 0)
@@ -360,7 +347,6 @@ static enum code take_key(const struct domain_file *f, const struct cli_args *a,
 		rc = check_own(f, me, dir, buf_span(&spki), e);
 	if (rc == E_OK && me->spki.len == 0)
 		rc = write_public(path, buf_span(&spki), e);
-	buf_free(&spki);
 	return rc;
 }
 

@@ -476,7 +476,7 @@ static enum code check_contexts(const struct domain_file *f, struct err *e)
 enum code domain_file_read(
     struct domain_file **out, const struct cli_args *a, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	const char *path;
 	enum code rc = cli_need(a, "-f", &path, e);
 
@@ -485,7 +485,6 @@ enum code domain_file_read(
 		rc = fs_read(path, SESSION_FILE_MAX, &text, e);
 	if (rc == E_OK)
 		rc = domain_file_parse(out, path, buf_span(&text), e);
-	buf_free(&text);
 	if (rc == E_OK)
 		rc = take_contexts(*out, a, e);
 	return rc == E_OK ? check_contexts(*out, e) : rc;

@@ -2,6 +2,7 @@
 #include "cli/foreign/plan.h"
 
 #include "base/text.h"
+#include "cli/cleanup.h"
 #include "pki/pki.h"
 #include "pki/foreign/ztunnel.h"
 #include "pki/x509/decode.h"
@@ -177,10 +178,10 @@ static bool is_published_already(struct import *i, X509_CRL *crl)
 		  (signer != NULL && is_upstream(i, signer->x));
 
 	for (size_t k = 0; k < i->view->issuers_n && !is; k++) {
+		CLEANUP(X509_freep)
 		X509 *issuer = pki_cert_decode(i->view->issuers[k].cert);
 
 		is = is_named(crl, issuer);
-		X509_free(issuer);
 	}
 	return is;
 }
@@ -280,7 +281,7 @@ static enum code publish(struct import *i, const struct buf *der, struct err *e)
 static enum code upgrade(struct import *i, const struct import_ca *ca,
     struct import_crl *crl, struct err *e)
 {
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc = pki_other_crl_upgrade(
 	    &der, ca->key, buf_span(&ca->der), buf_span(&crl->der), e);
 
@@ -288,7 +289,6 @@ static enum code upgrade(struct import *i, const struct import_ca *ca,
 		crl->in_bundle = false;
 		rc = publish(i, &der, e);
 	}
-	buf_free(&der);
 	return rc;
 }
 
@@ -297,7 +297,7 @@ static enum code sign_anew(struct import *i, const struct import_ca *ca,
 {
 	X509_CRL *earlier[IMPORT_ROWS_MAX];
 	bool was_made = false;
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	size_t n = 0;
 	enum code rc;
 
@@ -312,7 +312,6 @@ static enum code sign_anew(struct import *i, const struct import_ca *ca,
 	drop_crls(i, ca->x);
 	if (rc == E_OK)
 		rc = publish(i, &der, e);
-	buf_free(&der);
 	if (rc == E_OK && n > 0 && !was_made)
 		import_warn(i,
 		    "%s has only an expired or unusable CRL, so its key signs "

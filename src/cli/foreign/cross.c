@@ -4,6 +4,7 @@
 #include "cli/foreign/plan.h"
 
 #include "ca/model/levels.h"
+#include "cli/cleanup.h"
 #include "cli/term/output.h"
 #include "pki/chain.h"
 #include "pki/fit.h"
@@ -44,10 +45,9 @@ static bool cross_leads_to(struct import *i, X509 *anchor)
 		return false;
 	path = pki_cross_path(&b);
 	for (size_t k = 0; k < path.n && !leads; k++) {
-		X509 *x = pki_cert_decode(path.certs[k]);
+		CLEANUP(X509_freep) X509 *x = pki_cert_decode(path.certs[k]);
 
 		leads = x != NULL && other_issued(anchor, x);
-		X509_free(x);
 	}
 	return leads;
 }
@@ -66,7 +66,7 @@ static enum code check_profiles(
     struct import *i, const struct other_chain *c, struct err *e)
 {
 	struct pki_path path = {0};
-	struct buf warnings = {0};
+	CLEANUP(buf_free) struct buf warnings = {0};
 	enum code rc;
 
 	for (size_t k = 0; k < c->n; k++) {
@@ -79,7 +79,6 @@ static enum code check_profiles(
 	rc = pki_fit_view(&path, i->view, true, &warnings, e);
 	if (rc == E_OK && buf_add_u8(&warnings, 0))
 		output_lines(i->notes, (const char *)warnings.p);
-	buf_free(&warnings);
 	return rc;
 }
 
@@ -199,7 +198,7 @@ enum code import_cross_sign(
 {
 	struct other_chain c = import_chain(i, ca->x);
 	struct import_ca *cross;
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc;
 
 	if (upstream_like(i, ca->x) != NULL) {
@@ -217,7 +216,6 @@ enum code import_cross_sign(
 		    &der, ca->key, buf_span(&ca->der), i->view->root_cert, e);
 	if (rc == E_OK)
 		rc = import_add_ca(i, buf_span(&der), NULL, &cross, e);
-	buf_free(&der);
 	return rc == E_OK ? set_cross(i, cross, ca->x, e) : rc;
 }
 

@@ -22,14 +22,13 @@ static void warn_text(FILE *f, const char *text)
 void endpoint_warn_envoy(
     FILE *f, const struct ca_view *v, const struct ca_bundle *b)
 {
-	struct buf anchors = {0};
+	CLEANUP(buf_free) struct buf anchors = {0};
 	struct err left_out = {0};
 
 	if (confine_is_federated(v, b))
 		confine_bundle(
 		    &anchors, v, b, clock_unix_ms() / 1000, &left_out);
 	warn_text(f, left_out.text);
-	buf_free(&anchors);
 }
 
 /* ---- add ---- */

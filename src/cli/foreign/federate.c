@@ -262,16 +262,13 @@ static enum code run_add(struct cli_args *a, struct err *e)
 {
 	const char *file = cli_value(a, "--bundle");
 	struct ca_endpoint endpoint = {0};
-	struct certfile cas = {0};
+	CLEANUP(certfile_free) struct certfile cas = {0};
 	enum code rc = endpoint_read(a, &endpoint, &cas, e);
 
 	if (rc == E_OK &&
 	    (endpoint.url.len == 0 || cli_flag(a, "--replace-roots")))
 		rc = cli_need(a, "--bundle", &file, e);
-	if (rc == E_OK)
-		rc = set_bundle(a, file, &endpoint, e);
-	certfile_free(&cas);
-	return rc;
+	return rc == E_OK ? set_bundle(a, file, &endpoint, e) : rc;
 }
 
 static enum code run_remove(struct cli_args *a, struct err *e)
@@ -309,15 +306,13 @@ static json_t *end_of(const json_t *certs)
 	json_array_foreach(certs, i, cert)
 	{
 		struct err e = {0};
-		struct buf der;
+		CLEANUP(buf_free) struct buf der = {0};
 
-		buf_init(&der);
 		if (base64_decode(&der,
 			span_of(
 			    json_string_value(cert), json_string_length(cert)),
 			BASE64_STD, &e) == E_OK)
 			later(until, buf_span(&der));
-		buf_free(&der);
 	}
 	return json_string(until);
 }

@@ -1,5 +1,6 @@
 /* istiod.c -- Imports an istiod's CA from its Secret: cacerts, in
  * Istio's own layout or that of kubernetes.io/tls, or else istio-ca-secret. */
+#include "base/scope.h"
 #include "cli/foreign/plan.h"
 
 #include "cli/kube/mesh.h"
@@ -35,7 +36,7 @@ static bool has(const struct secret *s, const char *key)
 static enum code read_part(
     const struct secret *s, const char *key, struct certfile *f, struct err *e)
 {
-	struct buf bytes = {0};
+	CLEANUP(pki_wipe) struct buf bytes = {0};
 	char name[64];
 	enum code rc;
 
@@ -44,10 +45,8 @@ static enum code read_part(
 	snprintf(name, sizeof(name), "%s/%s", s->name, key);
 	rc = json_base64_take(
 	    json_object_get(s->object, "data"), key, &bytes, e);
-	rc = rc == E_OK ? certfile_parse(f, name, buf_span(&bytes), e)
-			: err_wrap(e, rc, "%s", name);
-	pki_wipe(&bytes);
-	return rc;
+	return rc == E_OK ? certfile_parse(f, name, buf_span(&bytes), e)
+			  : err_wrap(e, rc, "%s", name);
 }
 
 static enum code read_parts(struct secret *s, struct err *e)

@@ -1,6 +1,7 @@
 /* own.c -- Decides in which form a CA joins the trust bundle of
  * quorate's own trust domain: as it is, as a stand-in, or only through its
  * root (docs/how-to/federation.md). */
+#include "cli/cleanup.h"
 #include "cli/foreign/plan.h"
 
 #include "pki/x509/decode.h"
@@ -108,13 +109,12 @@ enum code import_use_key(
 static bool is_corporate_anchor(const struct import *i, X509 *ca)
 {
 	const struct ca_upstream *u = &i->view->upstream;
+	CLEANUP(X509_freep)
 	X509 *anchor = ca_upstream_anchors(u)
 			   ? pki_cert_decode(u->certs[u->certs_n - 1])
 			   : NULL;
-	bool is = anchor != NULL && other_same_ca(anchor, ca);
 
-	X509_free(anchor);
-	return is;
+	return anchor != NULL && other_same_ca(anchor, ca);
 }
 
 static enum code check_crl(struct import *i, X509 *ca, struct err *why)
@@ -223,12 +223,11 @@ static enum code as_stand_in(struct import *i, struct import_ca *ca,
 	X509 *top = c->certs[c->n - 1];
 	char name[OTHER_NAME_MAX];
 	struct import_ca *made = NULL;
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc = other_stand_in_make(&der, ca->key, c, why);
 
 	if (rc == E_OK)
 		rc = import_add_ca(i, buf_span(&der), NULL, &made, why);
-	buf_free(&der);
 	if (rc != E_OK || (rc = import_sign_crls(i, ca, made, why)) != E_OK)
 		return rc;
 	replace(i, ca->x, made);

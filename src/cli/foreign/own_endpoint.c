@@ -2,6 +2,7 @@
 
 #include "base/shown.h"
 #include "ca/model/endpoint.h"
+#include "cli/cleanup.h"
 #include "cli/session/local.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
@@ -12,8 +13,9 @@ static enum code add_rows_of(
 {
 	char name[300] = "";
 	const char *server = name;
-	struct client *c = NULL;
-	json_t *status = NULL, *row;
+	CLEANUP(client_closep) struct client *c = NULL;
+	json_auto_t *status = NULL;
+	json_t *row;
 	enum code rc;
 	size_t i;
 
@@ -26,14 +28,12 @@ static enum code add_rows_of(
 		if (json_array_append(rows, row) != 0)
 			rc = err_nomem(e);
 	}
-	json_decref(status);
-	client_close(c);
 	return rc;
 }
 
 bool own_endpoint_is_served(struct session *s, const struct ca_view *v)
 {
-	json_t *rows = json_array();
+	json_auto_t *rows = json_array();
 	bool served = false;
 
 	for (size_t i = 0; i < v->nodes_n && !served; i++) {
@@ -43,7 +43,6 @@ bool own_endpoint_is_served(struct session *s, const struct ca_view *v)
 			 add_rows_of(s, &v->nodes[i], rows, &ignored) == E_OK &&
 			 json_array_size(rows) > 0;
 	}
-	json_decref(rows);
 	return served;
 }
 

@@ -8,6 +8,7 @@
 #include "cli/session/root_key.h"
 #include "cli/session/trusted.h"
 #include "cli/change/change.h"
+#include "cli/cleanup.h"
 #include "datadir/datadir.h"
 
 /* ---- From a file ---- */
@@ -81,12 +82,11 @@ static enum code plan(const struct cli_args *a, struct import *i, struct err *e)
 	const struct kubectl k = {
 	    cli_value(a, "--kube-context"), ns != NULL ? ns : ISTIO_NS};
 	EVP_PKEY *key = NULL;
-	struct buf beside = {0};
+	CLEANUP(buf_free) struct buf beside = {0};
 	enum code rc = key_file != NULL
 			   ? ca_key_read_file(a, key_file, &key, &beside, e)
 			   : E_OK;
 
-	buf_free(&beside);
 	if (k.context == NULL && ns != NULL)
 		import_warn(i, "--istio-namespace has no effect with FILE");
 	if (rc == E_OK)
@@ -106,9 +106,9 @@ enum code trusted_sign(const struct cli_args *a, struct session *s,
 {
 	const struct ca_bundle *had;
 	const struct ca_view *v;
-	EVP_PKEY *key = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	char what[400];
-	struct buf input = {0};
+	CLEANUP(buf_free) struct buf input = {0};
 	enum code rc = session_seen(s, &v, e);
 
 	if (rc != E_OK)
@@ -125,8 +125,6 @@ enum code trusted_sign(const struct cli_args *a, struct session *s,
 	if (rc == E_OK)
 		rc = pki_issuer_sign(sig, key, buf_span(&input), e);
 	b->root_sig = buf_span(sig);
-	EVP_PKEY_free(key);
-	buf_free(&input);
 	return rc;
 }
 
@@ -136,7 +134,7 @@ static enum code set_own(struct cli_args *a, bool adds, struct err *e)
 	struct import *i = NULL;
 	const struct ca_view *v;
 	struct ca_bundle *b;
-	struct buf sig = {0};
+	CLEANUP(buf_free) struct buf sig = {0};
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
@@ -163,7 +161,6 @@ static enum code set_own(struct cli_args *a, bool adds, struct err *e)
 	if (rc == E_OK)
 		rc = trusted_submit(a, s, e);
 	import_free(i);
-	buf_free(&sig);
 	return rc;
 }
 

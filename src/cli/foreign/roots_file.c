@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/fs.h"
+#include "base/scope.h"
 #include "base/shown.h"
 #include "base/text.h"
 #include "base/text_file.h"
@@ -14,7 +15,7 @@ static enum code take_key(
 {
 	const json_t *x5c = json_object_get(key, "x5c");
 	const json_t *text = json_array_get(x5c, 0);
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc;
 
 	if (json_array_size(x5c) != 1 || !json_is_string(text))
@@ -23,10 +24,8 @@ static enum code take_key(
 	rc = base64_decode(&der,
 	    span_of(json_string_value(text), json_string_length(text)),
 	    BASE64_STD, e);
-	rc = rc == E_OK ? certfile_parse(f, name, buf_span(&der), e)
-			: err_wrap(e, rc, "%s", name);
-	buf_free(&der);
-	return rc;
+	return rc == E_OK ? certfile_parse(f, name, buf_span(&der), e)
+			  : err_wrap(e, rc, "%s", name);
 }
 
 /* Keys for other uses, such as tokens, are not for us (SPIFFE Trust Domain and
@@ -72,7 +71,7 @@ enum code roots_file_read(
     struct certfile *f, const char *file, size_t *other_keys, struct err *e)
 {
 	struct buf raw = {0}, text = {0};
-	json_t *bundle = NULL;
+	json_auto_t *bundle = NULL;
 	enum code rc = fs_read(file, CERTFILE_SMALL, &raw, e);
 
 	*other_keys = 0;
@@ -85,7 +84,6 @@ enum code roots_file_read(
 	} else if (rc == E_OK) {
 		rc = certfile_parse(f, file, buf_span(&raw), e);
 	}
-	json_decref(bundle);
 	pki_wipe(&raw);
 	pki_wipe(&text);
 	return rc == E_OK ? certfile_need(f, CERTFILE_CERT, e) : rc;

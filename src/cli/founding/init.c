@@ -26,7 +26,7 @@ static enum code default_admin_dir(
     const struct cli_args *a, char out[PATH_MAX], struct err *e)
 {
 	const char *trust_domain = cli_value(a, "--trust-domain");
-	struct kube_node k = {0};
+	CLEANUP(kube_node_close) struct kube_node k = {0};
 	enum code rc;
 
 	if (trust_domain == NULL && kube_node_is_meant(a)) {
@@ -35,10 +35,7 @@ static enum code default_admin_dir(
 	} else {
 		rc = cli_need(a, "--trust-domain", &trust_domain, e);
 	}
-	if (rc == E_OK)
-		rc = session_default_dir(out, trust_domain, e);
-	kube_node_close(&k);
-	return rc;
+	return rc == E_OK ? session_default_dir(out, trust_domain, e) : rc;
 }
 
 static enum code admin_dir(
@@ -339,7 +336,7 @@ static enum code request(struct cli_args *a, const struct datadir_init *p,
 static enum code take_operator_key(
     const struct cli_args *a, struct datadir_init *p, struct err *e)
 {
-	struct buf root = {0}, ours = {0};
+	CLEANUP(buf_free) struct buf root = {0}, ours = {0};
 	enum code rc = key_uri_take_operator(a, &p->operator_key, e);
 
 	if (rc != E_OK || p->operator_key.uri == NULL ||
@@ -351,8 +348,6 @@ static enum code take_operator_key(
 		rc = err_set(e, E_CONFLICT,
 		    "--operator-key names the root key, which can add "
 		    "administrators alone; create another key in the KMS");
-	buf_free(&root);
-	buf_free(&ours);
 	return rc;
 }
 
@@ -416,7 +411,7 @@ static enum code run_with(
 	struct cli_args *a = &options->args;
 	const char *set[CLI_SETS_MAX], *name = cli_value(a, "--operator");
 	char listen[64];
-	struct kube_node k = {0};
+	CLEANUP(kube_node_close) struct kube_node k = {0};
 	struct init_admins admins = {.options = options};
 	struct datadir_init p = {
 	    .operator_name = name != NULL ? name : "admin",
@@ -443,7 +438,6 @@ static enum code run_with(
 	init_admins_free(&admins);
 	EVP_PKEY_free(p.root_key.key);
 	EVP_PKEY_free(p.operator_key.key);
-	kube_node_close(&k);
 	return rc;
 }
 

@@ -175,7 +175,7 @@ json_t *init_admins_json(const struct datadir_init *p)
 
 void init_admins_warn(FILE *f, const struct datadir_init *p)
 {
-	struct buf key = {0};
+	CLEANUP(buf_free) struct buf key = {0};
 
 	signatures_warn_no_spare(f, p->admin_signatures, 1 + p->founders_n);
 	if (p->admin_signatures > 1 &&
@@ -188,5 +188,4 @@ void init_admins_warn(FILE *f, const struct datadir_init *p)
 		    "no\nsingle administrator can use it, and name that place "
 		    "with " KEY_DIR ".\n",
 		    p->admin_signatures, p->admin_dir);
-	buf_free(&key);
 }

@@ -11,7 +11,7 @@ enum code init_chart_ask(void *ctx, const uint8_t root_sha256[SHA256_LEN],
     struct join_request *out, struct buf *token, struct err *e)
 {
 	struct kube_node *k = ctx;
-	struct join_token t = {0};
+	CLEANUP(join_token_free) struct join_token t = {0};
 	enum code rc;
 
 	(void)snprintf(t.trust_domain, sizeof(t.trust_domain), "%s",
@@ -22,10 +22,7 @@ enum code init_chart_ask(void *ctx, const uint8_t root_sha256[SHA256_LEN],
 	rc = kube_node_invite(k, &t, e);
 	if (rc == E_OK)
 		rc = kube_node_request(k, &t, out, e);
-	if (rc == E_OK)
-		rc = join_token_format(token, &t, e);
-	join_token_free(&t);
-	return rc;
+	return rc == E_OK ? join_token_format(token, &t, e) : rc;
 }
 
 /* A colleague may have founded on that node meanwhile.  init needs no route to
@@ -39,7 +36,7 @@ static enum code check_root(
 	struct client *c = NULL;
 	char host[256], name[300];
 	const char *server = name;
-	json_t *founding = NULL;
+	json_auto_t *founding = NULL;
 	struct err why = {0};
 	bool other =
 	    json_need_object(answer, &founding, &why) == E_OK &&
@@ -56,7 +53,6 @@ static enum code check_root(
 	client_answer_free(&bundle);
 	client_close(c);
 	join_token_free(&t);
-	json_decref(founding);
 	return other
 		   ? err_set(e, E_CONFLICT,
 			 "the node in context %s runs under another root, so "
@@ -69,15 +65,12 @@ static enum code check_root(
 enum code init_chart_hand_over(
     struct kube_node *k, const char *admin, struct err *e)
 {
-	struct buf answer = {0};
+	CLEANUP(buf_free) struct buf answer = {0};
 	enum code rc = datadir_get(admin, DATADIR_FOUNDING, &answer, e);
 
 	if (rc == E_OK)
 		rc = kube_node_is_ready(k)
 			 ? check_root(k, buf_span(&answer), e)
 			 : kube_node_answer(k, buf_span(&answer), e);
-	if (rc == E_OK)
-		rc = datadir_drop(admin, DATADIR_FOUNDING, e);
-	buf_free(&answer);
-	return rc;
+	return rc == E_OK ? datadir_drop(admin, DATADIR_FOUNDING, e) : rc;
 }

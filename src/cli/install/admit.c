@@ -108,7 +108,7 @@ static void ask_signers(struct admission *m, const struct request *r)
 	const struct domain_file *f = m->in->f;
 	const struct ca_envelope *env = request_envelope(r);
 	size_t more = request_wanted(r) - request_signatures(r);
-	struct buf names = {0};
+	CLEANUP(buf_free) struct buf names = {0};
 	size_t could = signers_names(&names, r->v, env, false);
 	char until[32], some[32] = "";
 
@@ -127,14 +127,13 @@ static void ask_signers(struct admission *m, const struct request *r)
 		install_next(
 		    m->in, "quorate sign %s --yes", SHELL_WORD(m->path));
 	m->in->halted = true;
-	buf_free(&names);
 }
 
 static enum code submit(struct admission *m, struct err *e)
 {
 	struct cli_args args = {
 	    .command = cli_submit, .operands = {m->path}, .operands_n = 1};
-	struct buf unused = {0};
+	CLEANUP(buf_free) struct buf unused = {0};
 	enum code rc;
 
 	if (!install_do(
@@ -143,7 +142,6 @@ static enum code submit(struct admission *m, struct err *e)
 		return E_OK;
 	}
 	rc = install_call(m->in, &args, &unused, e);
-	buf_free(&unused);
 	if (rc == E_OK)
 		rc = drop_request(m, e);
 	return rc == E_OK ? compare(m, e) : rc;
@@ -151,7 +149,7 @@ static enum code submit(struct admission *m, struct err *e)
 
 static enum code take_request(struct admission *m, struct err *e)
 {
-	struct request r = {0};
+	CLEANUP(request_free) struct request r = {0};
 	const char *why = NULL;
 	enum code rc = judge(m, &r, &why, e);
 
@@ -163,7 +161,6 @@ static enum code take_request(struct admission *m, struct err *e)
 	} else if (rc == E_OK) {
 		rc = submit(m, e);
 	}
-	request_free(&r);
 	return rc;
 }
 
@@ -216,14 +213,13 @@ static enum code is_administrator(struct install *in, bool *is, struct err *e)
 {
 	const struct ca_operator *me;
 	const struct ca_view *v;
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = directory_spki(in->dir, &spki, e);
 
 	if (rc == E_OK && (rc = session_seen(in->s, &v, e)) == E_OK) {
 		me = ca_view_operator(v, buf_span(&spki));
 		*is = me != NULL && (me->roles & CA_ROLE_ADMIN) != 0;
 	}
-	buf_free(&spki);
 	return rc;
 }
 

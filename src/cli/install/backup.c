@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/cleanup.h"
 #include "cli/domain/directory.h"
 #include "cli/install/install.h"
 #include "json/json.h"
@@ -13,22 +14,21 @@ static enum code put_secret(struct install *in, const struct kubectl *k,
     struct span key, struct span cert, struct err *e)
 {
 	struct span root = buf_span(&in->s->root_pem);
-	json_t *files = json_pack("{s:s%, s:s%, s:s%, s:s}", "operator.key",
-	    key.p, key.len, "operator.pem", cert.p, cert.len, "root.pem",
-	    root.p, root.len, "trust-domain", in->f->trust_domain);
-	enum code rc = files != NULL ? kubectl_put_secret(
-					   k, DOMAIN_BACKUP_SECRET, files, e)
-				     : err_nomem(e);
+	json_auto_t *files = json_pack("{s:s%, s:s%, s:s%, s:s}",
+	    "operator.key", key.p, key.len, "operator.pem", cert.p, cert.len,
+	    "root.pem", root.p, root.len, "trust-domain", in->f->trust_domain);
 
-	json_decref(files);
-	return rc;
+	return files != NULL
+		   ? kubectl_put_secret(k, DOMAIN_BACKUP_SECRET, files, e)
+		   : err_nomem(e);
 }
 
 static enum code create(struct install *in, const struct kubectl *k,
     struct buf *spki, struct err *e)
 {
-	struct buf pem = {0}, der = {0}, cert = {0};
-	EVP_PKEY *key = NULL;
+	CLEANUP(pki_wipe) struct buf pem = {0};
+	CLEANUP(buf_free) struct buf der = {0}, cert = {0};
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	enum code rc = pki_key_new(CA_KEY_P256, &key, e);
 
 	if (rc == E_OK && (rc = pki_key_to_pem(&pem, key, e)) == E_OK &&
@@ -37,18 +37,14 @@ static enum code create(struct install *in, const struct kubectl *k,
 		 clock_unix_ms() / 1000, e)) == E_OK &&
 	    (rc = pki_pem_add(&cert, "CERTIFICATE", buf_span(&der), e)) == E_OK)
 		rc = put_secret(in, k, buf_span(&pem), buf_span(&cert), e);
-	EVP_PKEY_free(key);
-	pki_wipe(&pem);
-	buf_free(&der);
-	buf_free(&cert);
 	return rc;
 }
 
 static enum code has_root(
     const struct kubectl *k, struct span root, bool *has, struct err *e)
 {
-	struct buf pem = {0}, der = {0};
-	json_t *secret = NULL;
+	CLEANUP(buf_free) struct buf pem = {0}, der = {0};
+	json_auto_t *secret = NULL;
 	enum code rc =
 	    kubectl_get(k, "secret", DOMAIN_BACKUP_SECRET, &secret, e);
 
@@ -58,16 +54,13 @@ static enum code has_root(
 		NULL) == E_OK &&
 	    pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, NULL) == E_OK &&
 	    span_eq(buf_span(&der), root);
-	json_decref(secret);
-	buf_free(&pem);
-	buf_free(&der);
 	return rc;
 }
 
 static enum code put_root(
     const struct kubectl *k, struct span root, struct err *e)
 {
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	json_t *patch;
 	char *text;
 	enum code rc = pki_pem_add(&pem, "CERTIFICATE", root, e);
@@ -82,7 +75,6 @@ static enum code put_root(
 		json_decref(patch);
 		free(text);
 	}
-	buf_free(&pem);
 	return rc;
 }
 

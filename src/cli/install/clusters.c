@@ -24,7 +24,7 @@ static enum code compare_size(
 {
 	const char *const words[] = {"persistentvolumeclaim", name,
 	    "--output=jsonpath={.spec.resources.requests.storage}", NULL};
-	struct buf size = {0};
+	CLEANUP(buf_free) struct buf size = {0};
 	enum code rc = kubectl_read(&s->kubectl, words, &size, e);
 
 	if (rc == E_OK && !span_eq_str(buf_span(&size), in->f->backup.size))
@@ -32,7 +32,6 @@ static enum code compare_size(
 		    "resize the PersistentVolumeClaim %s in %s, or set "
 		    "backup.size to its %.*s",
 		    name, s->n->name, SPAN_ARG(size));
-	buf_free(&size);
 	return rc;
 }
 
@@ -43,9 +42,9 @@ static enum code keep_from_pruning(struct install *in, const struct site *s,
 {
 	const char *const words[] = {
 	    kind, name, "--output=jsonpath={.metadata}", NULL};
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = kubectl_read(k, words, &text, e);
-	json_t *live = json_loadb((const char *)text.p, text.len, 0, NULL);
+	json_auto_t *live = json_loadb((const char *)text.p, text.len, 0, NULL);
 	const char *annotation;
 
 	if (rc == E_OK && live == NULL)
@@ -57,8 +56,6 @@ static enum code keep_from_pruning(struct install *in, const struct site *s,
 		"%s: keep the GitOps controller from pruning the %s %s",
 		s->n->name, kind, name))
 		rc = kubectl_annotate(k, kind, name, annotation, e);
-	json_decref(live);
-	buf_free(&text);
 	return rc;
 }
 
@@ -91,12 +88,11 @@ static enum code create_missing(
 
 static enum code create_base(struct install *in, struct site *s, struct err *e)
 {
-	json_t *all = objects_base(in->f, s->n);
+	json_auto_t *all = objects_base(in->f, s->n);
 	enum code rc = all != NULL ? E_OK : err_nomem(e);
 
 	for (size_t i = 0; rc == E_OK && i < json_array_size(all); i++)
 		rc = create_missing(in, s, json_array_get(all, i), e);
-	json_decref(all);
 	return rc;
 }
 
@@ -121,11 +117,10 @@ static enum code may_be_sealed(
 		*may = member != NULL && !member->removed;
 	}
 	if (rc == E_OK && !*may && s->has_chart) {
-		struct join_request r = {0};
+		CLEANUP(join_request_free) struct join_request r = {0};
 
 		rc = kube_node_asked(&s->node, &r, e);
 		*may = rc == E_OK;
-		join_request_free(&r);
 	}
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
@@ -139,7 +134,7 @@ static enum code fill_seal_entries(struct install *in, struct site *s,
 	const char *now =
 	    s->has_chart ? strrchr(s->node.config.seal_key_file, '/') : NULL;
 	const char *later;
-	json_t *next = NULL;
+	json_auto_t *next = NULL;
 	enum code rc = in->f->install.gitops
 			   ? E_OK
 			   : install_next_values(in, s, values, &next, e);
@@ -149,7 +144,6 @@ static enum code fill_seal_entries(struct install *in, struct site *s,
 	json_set(entries, later[0] != '\0' ? later : "key", json_incref(key));
 	if (now != NULL)
 		json_set(entries, now + 1, json_incref(key));
-	json_decref(next);
 	return rc == E_OK && json_failed(entries) ? err_nomem(e) : rc;
 }
 
@@ -159,10 +153,10 @@ static enum code create_seal_key(
 {
 	uint8_t key[SEAL_KEY_LEN];
 	char hex[2 * SEAL_KEY_LEN + 1];
-	json_t *secret = json_pack("{s:s, s:s, s:{s:s}, s:{}}", "apiVersion",
-	    "v1", "kind", "Secret", "metadata", "name", OBJECTS_SEAL_SECRET,
-	    "stringData");
-	json_t *text;
+	json_auto_t *secret = json_pack("{s:s, s:s, s:{s:s}, s:{}}",
+	    "apiVersion", "v1", "kind", "Secret", "metadata", "name",
+	    OBJECTS_SEAL_SECRET, "stringData");
+	json_auto_t *text = NULL;
 	enum code rc;
 
 	random_bytes(key, sizeof(key));
@@ -172,8 +166,6 @@ static enum code create_seal_key(
 	    in, s, values, json_object_get(secret, "stringData"), text, e);
 	if (rc == E_OK)
 		rc = kubectl_create(&s->kubectl, secret, false, e);
-	json_decref(text);
-	json_decref(secret);
 	sodium_memzero(key, sizeof(key));
 	sodium_memzero(hex, sizeof(hex));
 	return rc;
@@ -245,12 +237,11 @@ static enum code is_synced(
 	    "--output=jsonpath={.metadata.annotations.quorate\\.io/"
 	    "values-digest}",
 	    NULL};
-	struct buf digest = {0};
+	CLEANUP(buf_free) struct buf digest = {0};
 	enum code rc = kubectl_read(&s->kubectl, words, &digest, e);
 
 	*is = span_eq_str(
 	    buf_span(&digest), output_string(values, "valuesDigest"));
-	buf_free(&digest);
 	return rc == E_OK && *is ? has_parts(s, values, is, e) : rc;
 }
 
@@ -284,7 +275,7 @@ static enum code await_sync(
 
 static enum code give_chart(struct install *in, struct site *s, struct err *e)
 {
-	json_t *values = objects_node_values(in->f, s->n);
+	json_auto_t *values = objects_node_values(in->f, s->n);
 	bool gitops = in->f->install.gitops;
 	enum code rc = values != NULL ? create_base(in, s, e) : err_nomem(e);
 
@@ -294,7 +285,6 @@ static enum code give_chart(struct install *in, struct site *s, struct err *e)
 		rc = give_seal_key(in, s, values, e);
 	if (rc == E_OK && !in->halted && !gitops)
 		rc = install_chart(in, s, values, e);
-	json_decref(values);
 	return rc;
 }
 
@@ -429,7 +419,7 @@ static enum code check_is_there(
 {
 	const struct ca_node *member;
 	const struct ca_view *v;
-	json_t *status = NULL;
+	json_auto_t *status = NULL;
 	bool there = true;
 	enum code rc;
 
@@ -444,7 +434,6 @@ static enum code check_is_there(
 		view_status_row(status, member->id), "reachable")))
 		rc = site_has(
 		    &s->kubectl, "statefulset", DOMAIN_RELEASE, &there, e);
-	json_decref(status);
 	return rc != E_OK || there
 		   ? rc
 		   : err_set(e, E_CONFLICT,

@@ -106,7 +106,7 @@ static enum code run(struct cli_args *a, struct err *e)
 {
 	static const char *const others[] = {"--context", "--root-key-dir",
 	    "--assume-version", "--drop-values", NULL};
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	const char *path;
 	enum code rc = cli_need(a, "-f", &path, e);
 
@@ -118,7 +118,6 @@ static enum code run(struct cli_args *a, struct err *e)
 		 (rc = refuse_options(a, others,
 		      "only for a file that has a trust-domain", e)) == E_OK)
 		rc = apply_settings(a, path, buf_span(&text), e);
-	buf_free(&text);
 	return rc;
 }
 

@@ -79,14 +79,13 @@ static bool fill_in(
 static bool can_replace(const struct domain_file *f, struct span text)
 {
 	struct domain_file *next = NULL;
-	struct buf now = {0};
+	CLEANUP(buf_free) struct buf now = {0};
 	bool can = fs_read(f->path, SESSION_FILE_MAX, &now, NULL) == E_OK &&
 		   span_eq(buf_span(&now), buf_span(&f->text)) &&
 		   domain_file_parse(&next, f->path, text, NULL) == E_OK &&
 		   next->root.pinned;
 
 	domain_file_free(next);
-	buf_free(&now);
 	return can;
 }
 
@@ -106,7 +105,7 @@ enum code install_pin(struct install *in, struct err *e)
 	char hex[2 * SHA256_LEN + 1];
 	uint8_t sum[SHA256_LEN];
 	const struct ca_view *v;
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = session_seen(in->s, &v, e);
 
 	if (rc != E_OK)
@@ -125,6 +124,5 @@ enum code install_pin(struct install *in, struct err *e)
 	} else if (install_do(in, "write the root's hash into %s", f->path)) {
 		rc = replace(f->path, buf_span(&text), e);
 	}
-	buf_free(&text);
 	return rc;
 }

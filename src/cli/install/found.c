@@ -31,7 +31,7 @@ static void halt(struct install *in)
 static enum code has_run(
     struct install *in, struct site *s, bool *has, struct err *e)
 {
-	struct join_token t = {0};
+	CLEANUP(join_token_free) struct join_token t = {0};
 	enum code rc =
 	    site_has(&s->kubectl, "endpointslice", DOMAIN_SLICE, has, e);
 
@@ -41,7 +41,6 @@ static enum code has_run(
 		return rc;
 	rc = kube_node_token(&s->node, &t, e);
 	*has = t.servers_n > 0;
-	join_token_free(&t);
 	return rc;
 }
 
@@ -102,7 +101,7 @@ static void ask_for_own_key(struct install *in)
 static enum code name_founder(struct install *in, struct err *e)
 {
 	const struct domain_file *f = in->f;
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = E_OK;
 
 	if (!f->lists_operators)
@@ -113,7 +112,6 @@ static enum code name_founder(struct install *in, struct err *e)
 		if ((f->operators[i].roles & CA_ROLE_ADMIN) != 0 &&
 		    span_eq(buf_span(&f->operators[i].spki), buf_span(&spki)))
 			in->founding->p.operator_name = f->operators[i].name;
-	buf_free(&spki);
 	return rc;
 }
 
@@ -301,15 +299,13 @@ static enum code drop_founding(const struct install *in, struct err *e)
 static enum code read_own_token(
     const struct install *in, struct join_token *t, struct err *e)
 {
-	struct buf text = {0};
-	json_t *founding = NULL;
+	CLEANUP(buf_free) struct buf text = {0};
+	json_auto_t *founding = NULL;
 	enum code rc = datadir_get(in->dir, DATADIR_FOUNDING, &text, e);
 
 	if (rc == E_OK &&
 	    (rc = json_need_object(buf_span(&text), &founding, e)) == E_OK)
 		rc = join_token_parse(json_text(founding, "token"), t, e);
-	json_decref(founding);
-	buf_free(&text);
 	return rc;
 }
 
@@ -395,12 +391,11 @@ static enum code take_operators(struct install *in, struct err *e)
  * lost all of it.  The next run then founds anew. */
 static enum code hand_over(struct install *in, struct err *e)
 {
-	struct buf answer = {0};
+	CLEANUP(buf_free) struct buf answer = {0};
 	enum code rc = datadir_get(in->dir, DATADIR_FOUNDING, &answer, e);
 
 	if (rc == E_OK)
 		rc = kube_node_answer(&in->sites[0].node, buf_span(&answer), e);
-	buf_free(&answer);
 	if (rc != E_CONFLICT || (rc = drop_founding(in, e)) != E_OK)
 		return rc;
 	return err_set(e, E_STALE,

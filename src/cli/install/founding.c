@@ -109,7 +109,7 @@ static void add_in_file_terms(struct buf *out, struct span text)
 enum code founding_tell(struct install *in, enum code rc, struct err *e)
 {
 	struct founding *g = in->founding;
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 
 	if (g == NULL || g->args.err == NULL || fflush(g->args.err) != 0)
 		return rc;
@@ -122,7 +122,6 @@ enum code founding_tell(struct install *in, enum code rc, struct err *e)
 		add_in_file_terms(&text, span_str(e->text));
 		(void)err_set(e, rc, "%.*s", SPAN_ARG(text));
 	}
-	buf_free(&text);
 	return rc;
 }
 
@@ -183,7 +182,7 @@ enum code founding_check_chain(struct install *in, bool *fetched, struct err *e)
 	struct founding *g = in->founding;
 	struct corporate c = {0};
 	struct pki_csr csr = {0};
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	enum code rc;
 
 	*fetched = true;
@@ -202,7 +201,6 @@ enum code founding_check_chain(struct install *in, bool *fetched, struct err *e)
 		*fetched &= corporate_is_fetched(&c.upstream, i);
 	corporate_free(&c);
 	pki_csr_free(&csr);
-	buf_free(&pem);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s: root", in->f->path);
 }
 
@@ -243,11 +241,10 @@ enum code founding_check_place(const struct install *in, struct err *e)
 
 static enum code read_note(const char *dir, char out[PATH_MAX], struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = datadir_get(dir, OPERATOR_KEY_DIR, &text, e);
 
 	(void)span_copy(out, PATH_MAX, text_trim(buf_span(&text)));
-	buf_free(&text);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 

@@ -23,8 +23,8 @@
 /* *release stays NULL if there is none. */
 static enum code read_release(struct site *s, json_t **release, struct err *e)
 {
-	struct buf text = {0};
-	struct kubectl_process p = {.out = &text};
+	CLEANUP(buf_free) struct buf text = {0};
+	CLEANUP(kubectl_process_free) struct kubectl_process p = {.out = &text};
 	enum code rc =
 	    kubectl_process_run(&p, HELM(s, "status", "--output=json"), e);
 
@@ -34,8 +34,6 @@ static enum code read_release(struct site *s, json_t **release, struct err *e)
 	else if (rc == E_OK && (*release = json_loadb((const char *)text.p,
 				    text.len, 0, NULL)) == NULL)
 		rc = err_set(e, E_UNAVAILABLE, "helm status printed no JSON");
-	kubectl_process_free(&p);
-	buf_free(&text);
 	return rc;
 }
 
@@ -98,7 +96,7 @@ static enum code run_helm(
 {
 	char chart[PATH_MAX], real[PATH_MAX];
 	struct kubectl_process p = {.input_as_file = true};
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = install_rendered(in, "chart", "", chart, e);
 	bool conflict;
 
@@ -113,7 +111,6 @@ static enum code run_helm(
 		    e);
 	conflict = rc != E_OK && kubectl_process_said(&p, "conflict occurred");
 	kubectl_process_free(&p);
-	buf_free(&text);
 	for (char *at; rc != E_OK && (at = strchr(e->text, '\n')) != NULL;)
 		*at = ' ';
 	if (conflict)
@@ -127,8 +124,8 @@ static enum code compare_versions(
     struct install *in, struct site *s, bool *same, struct err *e)
 {
 	char path[PATH_MAX];
-	struct buf text = {0};
-	json_t *map = NULL, *chart = NULL;
+	CLEANUP(buf_free) struct buf text = {0};
+	json_auto_t *map = NULL, *chart = NULL;
 	const char *wanted = QUORATE_VERSION;
 	enum code rc = install_rendered(in, "chart", "Chart.yaml", path, e);
 
@@ -145,9 +142,6 @@ static enum code compare_versions(
 		output_string(
 		    json_object_get(json_object_get(map, "metadata"), "labels"),
 		    "app.kubernetes.io/version")) == 0;
-	json_decref(map);
-	json_decref(chart);
-	buf_free(&text);
 	return rc;
 }
 
@@ -248,20 +242,19 @@ static bool serves_standby(const struct site *s)
 /* A value that the release omits has the chart's default. */
 static bool has_values(const json_t *release, json_t *values)
 {
-	json_t *all =
+	json_auto_t *all =
 	    yaml_json(install_deployed("helm/quorate/", "values.yaml"));
 	json_t *config = json_object_get(release, "config");
-	bool has = json_object_update_recursive(all, config) == 0 &&
-		   objects_contain(all, values);
 
-	json_decref(all);
-	return has;
+	return json_object_update_recursive(all, config) == 0 &&
+	       objects_contain(all, values);
 }
 
 /* Has someone deleted an object of the release? */
 static enum code has_objects(
     const struct site *s, const json_t *release, bool *has, struct err *e)
 {
+	CLEANUP(kubectl_process_free)
 	struct kubectl_process p = {
 	    .input = span_str(output_string(release, "manifest")),
 	    .input_as_file = true};
@@ -273,22 +266,19 @@ static enum code has_objects(
 	*has = rc == E_OK;
 	if (rc == E_UNAVAILABLE && kubectl_process_said(&p, "\" not found"))
 		rc = E_OK;
-	kubectl_process_free(&p);
 	return rc;
 }
 
 enum code install_next_values(struct install *in, struct site *s,
     json_t *values, json_t **next, struct err *e)
 {
-	json_t *given = objects_given_values(in->f, s->n), *release = NULL;
+	json_auto_t *given = objects_given_values(in->f, s->n);
+	json_auto_t *release = NULL;
 	enum code rc = read_release(s, &release, e);
-	struct buf dropped = {0};
+	CLEANUP(buf_free) struct buf dropped = {0};
 
 	*next = stated_values_next(
 	    json_object_get(release, "config"), values, given, &dropped);
-	buf_free(&dropped);
-	json_decref(given);
-	json_decref(release);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "cluster %s", s->n->name);
 	return *next != NULL ? E_OK : err_nomem(e);
@@ -297,14 +287,14 @@ enum code install_next_values(struct install *in, struct site *s,
 enum code install_chart(
     struct install *in, struct site *s, json_t *values, struct err *e)
 {
-	json_t *release = NULL;
+	json_auto_t *release = NULL;
 	enum code rc = await_release(in, s, &release, e);
 	const char *state = state_of(release);
 	bool deployed = strcmp(state, "deployed") == 0 && s->has_chart;
 	bool whole = false;
-	struct buf dropped = {0};
-	json_t *given = objects_given_values(in->f, s->n);
-	json_t *next = stated_values_next(
+	CLEANUP(buf_free) struct buf dropped = {0};
+	json_auto_t *given = objects_given_values(in->f, s->n);
+	json_auto_t *next = stated_values_next(
 	    json_object_get(release, "config"), values, given, &dropped);
 
 	if (rc == E_OK && (next == NULL || dropped.failed))
@@ -335,9 +325,5 @@ enum code install_chart(
 	} else {
 		rc = upgrade(in, s, next, buf_span(&dropped), e);
 	}
-	buf_free(&dropped);
-	json_decref(given);
-	json_decref(next);
-	json_decref(release);
 	return rc;
 }

@@ -14,7 +14,7 @@
 
 static void hand_over(struct install *in, const struct site *primary)
 {
-	struct buf command = {0};
+	CLEANUP(buf_free) struct buf command = {0};
 
 	buf_printf(&command, "quorate migrate plan --kube-context %s",
 	    SHELL_WORD(primary->n->context));
@@ -30,7 +30,6 @@ static void hand_over(struct install *in, const struct site *primary)
 	    primary->n->name);
 	install_next(in, "%.*s", SPAN_ARG(command));
 	in->failed |= command.failed;
-	buf_free(&command);
 }
 
 static enum code ask_for_istio(
@@ -87,7 +86,7 @@ static enum code has_object(
 	const char *version = output_string(object, "apiVersion");
 	const char *kind = output_string(object, "kind");
 	struct buf text = {0};
-	json_t *there = NULL;
+	json_auto_t *there = NULL;
 	char type[128];
 	enum code rc;
 
@@ -104,7 +103,6 @@ static enum code has_object(
 	    e);
 	*has = rc == E_OK && objects_contain(json_object_get(there, "spec"),
 				 json_object_get(object, "spec"));
-	json_decref(there);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -120,11 +118,10 @@ static enum code is_applied(
 		    memmem(text.p, text.len, between, strlen(between));
 		size_t len =
 		    end != NULL ? (size_t)(end - text.p) + 1 : text.len;
-		json_t *object = yaml_json(span_of(text.p, len));
+		json_auto_t *object = yaml_json(span_of(text.p, len));
 
 		rc = object != NULL ? has_object(&k, object, is, e)
 				    : err_nomem(e);
-		json_decref(object);
 		len += end != NULL ? strlen(between) - 1 : 0;
 		text = span_of(text.p + len, text.len - len);
 	}
@@ -135,7 +132,7 @@ static enum code check_enforcement(
     struct install *in, const struct site *s, struct err *e)
 {
 	struct enforcement_file one;
-	struct buf costs = {0};
+	CLEANUP(buf_free) struct buf costs = {0};
 	char path[PATH_MAX];
 	bool all = true, is = true;
 	enum code rc = install_rendered(in, s->n->name, "enforce", path, e);
@@ -161,7 +158,6 @@ static enum code check_enforcement(
 			    SHELL_WORD(s->n->context), SHELL_WORD(path));
 		in->halted = true;
 	}
-	buf_free(&costs);
 	return rc;
 }
 
@@ -181,7 +177,7 @@ static enum code examine(
     struct install *in, const struct site *s, struct err *e)
 {
 	struct cli_args args = {.command = cli_doctor};
-	struct buf unused = {0};
+	CLEANUP(buf_free) struct buf unused = {0};
 	enum code rc = cli_add(&args, "--kube-context", s->n->context, e);
 
 	if (rc == E_OK)
@@ -189,7 +185,6 @@ static enum code examine(
 		    cli_value(in->a, "--assume-version"), e);
 	if (rc == E_OK)
 		rc = install_call(in, &args, &unused, e);
-	buf_free(&unused);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "quorate doctor");
 	if (args.exit == EXIT_DONE) {

@@ -44,7 +44,8 @@ enum code install_check_values(const struct install *in, struct err *e)
 {
 	const struct span text =
 	    install_deployed("helm/quorate/", "values.schema.json");
-	json_t *schema = json_loadb((const char *)text.p, text.len, 0, NULL);
+	json_auto_t *schema =
+	    json_loadb((const char *)text.p, text.len, 0, NULL);
 	enum code rc = schema != NULL
 			   ? check(in, in->f->install.values, schema, e)
 			   : err_nomem(e);
@@ -52,6 +53,5 @@ enum code install_check_values(const struct install *in, struct err *e)
 	DOMAIN_EACH_NODE(in->f, n)
 		if (rc == E_OK)
 			rc = check(in, n->values, schema, e);
-	json_decref(schema);
 	return rc;
 }

@@ -37,7 +37,7 @@ static enum code progress_of(struct install *in, struct site *s,
 static enum code look(struct install *in, enum progress each[DOMAIN_NODES_MAX],
     enum progress *worst, struct err *e)
 {
-	json_t *status = NULL;
+	json_auto_t *status = NULL;
 	enum code rc = client_get_json(in->s->client, "/v1/status", &status, e);
 
 	*worst = SERVING;
@@ -45,7 +45,6 @@ static enum code look(struct install *in, enum progress each[DOMAIN_NODES_MAX],
 		rc = progress_of(in, &in->sites[i], status, &each[i], e);
 		*worst = each[i] > *worst ? each[i] : *worst;
 	}
-	json_decref(status);
 	return rc;
 }
 

@@ -84,7 +84,7 @@ json_t *objects_node_values(
 	json_t *values = stated_values(f, n);
 	char hex[2 * SHA256_LEN + 1];
 	uint8_t sum[SHA256_LEN];
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	json_t *digest = NULL;
 
 	if (!f->install.gitops)
@@ -95,7 +95,6 @@ json_t *objects_node_values(
 		hex_encode(hex, sum, sizeof(sum));
 		digest = json_pack("{s:s}", "valuesDigest", hex);
 	}
-	buf_free(&text);
 	return overlay(values, digest);
 }
 
@@ -301,17 +300,16 @@ static void add_key(struct buf *out, const char *key)
 	static const char letters[] =
 	    "abcdefghijklmnopqrstuvwxyz"
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-";
-	json_t *plain = strspn(key, letters) == strlen(key) && key[0] >= 'A'
-			    ? yaml_json(span_str(key))
-			    : NULL;
-	json_t *quoted = json_string(key);
+	json_auto_t *plain =
+	    strspn(key, letters) == strlen(key) && key[0] >= 'A'
+		? yaml_json(span_str(key))
+		: NULL;
+	json_auto_t *quoted = json_string(key);
 
 	if (json_is_string(plain))
 		buf_add_str(out, key);
 	else
 		add_json(out, quoted);
-	json_decref(plain);
-	json_decref(quoted);
 }
 
 static int by_text(const void *a, const void *b)

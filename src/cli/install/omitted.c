@@ -26,11 +26,11 @@ static bool writes_deny_rules(const struct install *in, const struct site *s)
 {
 	const struct config_list *rows =
 	    &s->node.config.kubernetes_deny_policies;
-	json_t *given = objects_given_values(in->f, s->n), *own;
+	json_auto_t *given = objects_given_values(in->f, s->n);
+	json_t *own;
 	bool listed = json_unpack(given, "{s:{s:{s:o}}}", "config",
 			  "kubernetes", "deny_policies", &own) == 0;
 
-	json_decref(given);
 	for (size_t i = 0; !listed && i < rows->n; i++) {
 		struct deny_place at;
 
@@ -95,8 +95,8 @@ void omitted_ask_to_drop(
 void omitted_keep_values(struct install *in, struct site *s, json_t *rendered)
 {
 	bool synced = json_object_del(rendered, "valuesDigest") == 0;
-	struct buf lost = {0};
-	json_t *now, *given;
+	CLEANUP(buf_free) struct buf lost = {0};
+	json_auto_t *now = NULL, *given = NULL;
 
 	if (!synced && !in->f->install.gitops)
 		return;
@@ -115,7 +115,4 @@ void omitted_keep_values(struct install *in, struct site *s, json_t *rendered)
 		(void)install_do(in,
 		    "%s: render the chart's values without %.*s", s->n->name,
 		    SPAN_ARG(lost));
-	json_decref(now);
-	json_decref(given);
-	buf_free(&lost);
 }

@@ -189,7 +189,7 @@ static void print_rows(
 
 static void print_result(const struct install *in)
 {
-	struct buf again = {0};
+	CLEANUP(buf_free) struct buf again = {0};
 
 	print_rows(in, STEP_BLOCKED, "Blocked: ");
 	print_rows(in, STEP_ASK, "Waiting: ");
@@ -198,7 +198,6 @@ static void print_result(const struct install *in)
 	shell_word(&again, in->f->path);
 	(void)fprintf(in->a->out,
 	    "Then run this again: quorate apply -f %.*s\n", SPAN_ARG(again));
-	buf_free(&again);
 }
 
 static void print_verdict(const struct install *in, bool complete)
@@ -223,7 +222,7 @@ enum code install_report(struct install *in, struct err *e)
 {
 	bool complete = !has(in, STEP_DO) && !has(in, STEP_ASK) &&
 			!has(in, STEP_BLOCKED) && !has(in, STEP_LATER);
-	json_t *costs = costs_of(in->f);
+	json_auto_t *costs = costs_of(in->f);
 	enum code rc = in->failed || costs == NULL ? err_nomem(e) : E_OK;
 
 	in->a->exit = complete                ? EXIT_DONE
@@ -241,6 +240,5 @@ enum code install_report(struct install *in, struct err *e)
 		else if (!complete)
 			print_result(in);
 	}
-	json_decref(costs);
 	return rc;
 }

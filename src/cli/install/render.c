@@ -100,7 +100,7 @@ static void put(struct rendering *r, const char *directory, const char *name,
     struct span text)
 {
 	char path[PATH_MAX];
-	struct buf had = {0};
+	CLEANUP(buf_free) struct buf had = {0};
 	bool same;
 
 	if (r->rc != E_OK || (r->rc = install_rendered(
@@ -110,7 +110,6 @@ static void put(struct rendering *r, const char *directory, const char *name,
 		   ? fs_is_absent(path)
 		   : fs_read(path, 4 * SESSION_FILE_MAX, &had, NULL) == E_OK &&
 			 span_eq(buf_span(&had), text);
-	buf_free(&had);
 	if (same)
 		return;
 	r->stale += text.len > 0;
@@ -125,14 +124,13 @@ static void put(struct rendering *r, const char *directory, const char *name,
 static void put_yaml(struct rendering *r, const struct domain_node *n,
     const char *name, json_t *value)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 
 	buf_add_str(&text, WRITTEN);
 	objects_yaml(&text, value);
 	if (r->rc == E_OK)
 		r->rc = buf_check(&text, r->e);
 	put(r, n->name, name, buf_span(&text));
-	buf_free(&text);
 	json_decref(value);
 }
 
@@ -144,14 +142,13 @@ static void put_chart(struct rendering *r)
 {
 	const struct span ours = install_deployed(CHART, "Chart.yaml");
 	char path[PATH_MAX];
-	struct buf had = {0};
+	CLEANUP(buf_free) struct buf had = {0};
 	bool other;
 
 	r->rc = install_rendered(r->in, "chart", "Chart.yaml", path, r->e);
 	if (r->rc == E_OK && !fs_is_absent(path))
 		r->rc = fs_read(path, SESSION_FILE_MAX, &had, r->e);
 	other = had.len > 0 && !span_eq(buf_span(&had), ours);
-	buf_free(&had);
 	if (other) {
 		install_say(r->in, STEP_DONE,
 		    "rendered/chart is of another version than this command, "
@@ -202,7 +199,7 @@ static void put_standby(struct rendering *r, const struct domain_node *n)
 	static const char *const needs[] = {
 	    "standby.jq", "istiod-tls.yaml", "gateway-api.yaml"};
 	bool wanted = n->istiod == ISTIOD_STANDBY;
-	struct buf script = {0};
+	CLEANUP(buf_free) struct buf script = {0};
 	char name[64];
 
 	if (wanted)
@@ -215,21 +212,19 @@ static void put_standby(struct rendering *r, const struct domain_node *n)
 		put(r, n->name, name,
 		    wanted ? install_deployed("istio/", needs[i]) : SPAN_EMPTY);
 	}
-	buf_free(&script);
 }
 
 /* The node's values before this run.  NULL: there are none. */
 static json_t *read_values(const struct install *in, const char *node)
 {
 	char path[PATH_MAX];
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	json_t *values = NULL;
 
 	if (install_rendered(in, node, "values/quorate.yaml", path, NULL) ==
 		E_OK &&
 	    fs_read(path, SESSION_FILE_MAX, &text, NULL) == E_OK)
 		values = yaml_json(buf_span(&text));
-	buf_free(&text);
 	return values;
 }
 
@@ -294,7 +289,7 @@ static void put_cluster(struct rendering *r, struct site *s)
 /* A controller would give a mistyped name to the nodes and to Istio. */
 static enum code check_same_name(const struct install *in, struct err *e)
 {
-	json_t *values =
+	json_auto_t *values =
 	    in->f->root.pinned ? read_values(in, in->f->nodes[0].name) : NULL;
 	const char *had = output_string(values, "trustDomain");
 	enum code rc = E_OK;
@@ -305,7 +300,6 @@ static enum code check_same_name(const struct install *in, struct err *e)
 		    "%s, and a trust domain cannot be renamed; correct the "
 		    "file",
 		    in->f->path, in->f->trust_domain, had);
-	json_decref(values);
 	return rc;
 }
 

@@ -29,11 +29,10 @@ enum code site_has(const struct kubectl *k, const char *kind, const char *name,
     bool *is, struct err *e)
 {
 	const char *const words[] = {kind, name, "--output=name", NULL};
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = kubectl_read(k, words, &text, e);
 
 	*is = text.len > 0;
-	buf_free(&text);
 	return rc == E_OK
 		   ? rc
 		   : err_wrap(e, E_UNAVAILABLE, "context %s", k->context);
@@ -93,7 +92,7 @@ static bool is_of_newest_revision(const json_t *pod, const json_t *set)
 
 enum code site_is_settled(const struct site *s, bool *is, struct err *e)
 {
-	json_t *set = NULL, *pod = NULL;
+	json_auto_t *set = NULL, *pod = NULL;
 	enum code rc = E_OK;
 
 	*is = false;
@@ -104,8 +103,6 @@ enum code site_is_settled(const struct site *s, bool *is, struct err *e)
 		 &s->kubectl, "pod", DOMAIN_RELEASE "-0", &pod, e)) == E_OK &&
 	    is_of_newest_revision(pod, set))
 		rc = kube_node_ready(&s->node, is, e);
-	json_decref(set);
-	json_decref(pod);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 

@@ -42,13 +42,13 @@ static void report_copy(
 static enum code save(
     struct install *in, const struct site *s, const char *script, struct err *e)
 {
-	struct buf said = {0};
+	CLEANUP(buf_free) struct buf said = {0};
 	enum code rc = !in->dry || in->rendered
 			   ? run_script(in, s, script, "check", &said, e)
 			   : E_OK;
 	bool current = span_eq_str(buf_span(&said), "current\n");
 
-	buf_free(&said);
+	buf_clear(&said);
 	if (rc != E_OK)
 		return rc;
 	if (current)
@@ -64,7 +64,6 @@ static enum code save(
 	if (rc != E_OK && !current)
 		install_not_done(in);
 	report_copy(in, s, buf_span(&said));
-	buf_free(&said);
 	return rc;
 }
 

@@ -66,7 +66,7 @@ static void name_seal_secret(const json_t *had, const json_t *stated,
 void stated_values_lost(
     json_t *had, const json_t *stated, const json_t *given, struct buf *names)
 {
-	json_t *copy = json_deep_copy(had);
+	json_auto_t *copy = json_deep_copy(had);
 
 	names->failed |= had != NULL && copy == NULL;
 	if (strcmp(seal_secret_of(had), OBJECTS_SEAL_SECRET) == 0)
@@ -74,7 +74,6 @@ void stated_values_lost(
 		    json_object_get(copy, "sealKey"), "secretName");
 	(void)forget(copy, had, stated, "", names);
 	name_seal_secret(had, stated, given, names);
-	json_decref(copy);
 }
 
 json_t *stated_values_next(
@@ -82,12 +81,12 @@ json_t *stated_values_next(
 {
 	const char *text = json_string_value(
 	    json_object_get(json_object_get(had, "global"), RECORD));
-	json_t *before = json_loads(text != NULL ? text : "{}", 0, NULL);
+	json_auto_t *before = json_loads(text != NULL ? text : "{}", 0, NULL);
 	json_t *next =
 	    json_is_object(had) ? json_deep_copy(had) : json_object();
-	json_t *copy = json_deep_copy(stated);
+	json_auto_t *copy = json_deep_copy(stated);
 	char *now = json_dumps(given, JSON_COMPACT | JSON_SORT_KEYS);
-	json_t *record = json_pack("{s:{s:s}}", "global", RECORD, now);
+	json_auto_t *record = json_pack("{s:{s:s}}", "global", RECORD, now);
 
 	(void)forget(next, before, given, "", dropped);
 	name_seal_secret(had, stated, given, dropped);
@@ -96,9 +95,6 @@ json_t *stated_values_next(
 		json_decref(next);
 		next = NULL;
 	}
-	json_decref(before);
-	json_decref(copy);
-	json_decref(record);
 	free(now);
 	return next;
 }

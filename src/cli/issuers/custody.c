@@ -31,7 +31,7 @@ void custody_read(
 enum code custody_sign(struct custody *c, const struct ca_view *v,
     EVP_PKEY *root_key, struct ca_admin *out, struct err *e)
 {
-	struct buf input = {0}, sig = {0};
+	CLEANUP(buf_free) struct buf input = {0}, sig = {0};
 	enum code rc =
 	    ca_custody_input(&input, span_of(v->chain, SHA256_LEN), &c->is)
 		? pki_issuer_sign(&sig, root_key, buf_span(&input), e)
@@ -42,8 +42,6 @@ enum code custody_sign(struct custody *c, const struct ca_view *v,
 	c->is.root_sig = span_of(c->sig, sig.len);
 	*out = (struct ca_admin){
 	    .kind = CA_ADMIN_SET_CUSTODY, .u.set_custody = c->is};
-	buf_free(&input);
-	buf_free(&sig);
 	return rc;
 }
 
@@ -125,7 +123,7 @@ static enum code read_key(const json_t *o, const struct ca_view *v,
     const struct ca_node *n, struct ca_issuer_keys *out, struct err *e)
 {
 	struct ca_wrapping *w = &out->wrapping;
-	struct buf sig = {0};
+	CLEANUP(buf_free) struct buf sig = {0};
 	enum code rc =
 	    json_issuer_keys_take(json_object_get(o, "issuers"), out, e);
 
@@ -138,7 +136,6 @@ static enum code read_key(const json_t *o, const struct ca_view *v,
 	if (rc == E_OK &&
 	    (rc = json_base64_take(o, "signature", &sig, e)) == E_OK)
 		rc = issuer_keys_check_member(out, n, buf_span(&sig), e);
-	buf_free(&sig);
 	return rc;
 }
 
@@ -149,7 +146,7 @@ static enum code ask_key(struct session *s, const struct ca_view *v,
 	char word[WORDS_MAX], path[WORDS_MAX + 50], name[300] = "";
 	const char *server = name;
 	struct client *c = NULL;
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	enum code rc;
 
 	(void)server_name(n->api_addresses[0], n->api_port, name, sizeof(name));
@@ -164,7 +161,6 @@ static enum code ask_key(struct session *s, const struct ca_view *v,
 		rc =
 		    err_set(e, E_DENIED, "it did not return the requested key");
 	client_close(c);
-	json_decref(o);
 	return rc == E_OK
 		   ? rc
 		   : err_wrap(e, rc, "node %llu (%.*s)",

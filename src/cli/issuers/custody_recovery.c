@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cli/cleanup.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
@@ -20,7 +21,8 @@ static void warn(const struct session *s, struct err *e, const char *what)
 static enum code open_file(struct session *s, const char *name,
     struct recovery_key *key, struct err *e)
 {
-	struct buf file = {0}, phrase = {0};
+	CLEANUP(buf_free) struct buf file = {0};
+	struct buf phrase = {0};
 	enum code rc =
 	    datadir_get_private(root_key_dir(s->args, s), name, &file, e);
 
@@ -32,7 +34,6 @@ static enum code open_file(struct session *s, const char *name,
 	    (rc = passphrase_get(s->args, false, &phrase, e)) == E_OK)
 		rc = recovery_key_unseal(
 		    key, buf_span(&file), buf_span(&phrase), e);
-	buf_free(&file);
 	pki_wipe(&phrase);
 	return rc == E_OK ? rc : err_wrap(e, rc, "opening %s", name);
 }
@@ -155,18 +156,15 @@ static void find_file_for(
  * a copy. */
 static bool derive_from_last(struct session *s, struct recovery_key *key)
 {
-	EVP_PKEY *last = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *last = NULL;
 	struct err e = {0};
-	bool has;
 
 	if (datadir_has(root_key_dir(s->args, s), LAST_KEY) &&
 	    root_key_open_file(s->args, s, LAST_KEY,
 		"nothing, but opens a shared issuer's recovery copy", &last,
 		&e) != E_OK)
 		warn(s, &e, "the previous root key does not open");
-	has = last != NULL && recovery_key_derive(key, last);
-	EVP_PKEY_free(last);
-	return has;
+	return last != NULL && recovery_key_derive(key, last);
 }
 
 static enum code open_key(struct session *s, EVP_PKEY *root_key,

@@ -173,7 +173,7 @@ static enum code check_never_revoked(const struct session *s,
     const struct ca_view *v, const struct ca_issuer *is, struct err *e)
 {
 	char key_id[2 * CA_KEY_ID_LEN + 1];
-	json_t *acts = json_array();
+	json_auto_t *acts = json_array();
 	enum code rc = revoked_file_recall(s->dir, v, acts, e);
 
 	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
@@ -183,7 +183,6 @@ static enum code check_never_revoked(const struct session *s,
 		    "key is not opened; revoke it again first: quorate issuer "
 		    "revoke %s",
 		    key_id);
-	json_decref(acts);
 	return rc;
 }
 

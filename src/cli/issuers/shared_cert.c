@@ -95,7 +95,7 @@ enum code shared_cert_compare(struct session *s, bool *same, struct err *e)
 	enum shared_exclusion exclusion;
 	const struct ca_issuer *is;
 	const struct ca_view *v;
-	struct buf asked = {0};
+	CLEANUP(buf_free) struct buf asked = {0};
 	enum code rc = session_seen(s, &v, e);
 
 	if (rc != E_OK ||
@@ -109,7 +109,6 @@ enum code shared_cert_compare(struct session *s, bool *same, struct err *e)
 	rc = read_restriction(s->args, v, &asked, e);
 	*same &= is != NULL &&
 		 span_eq(buf_span(&asked), shared_restriction_of(is->cert));
-	buf_free(&asked);
 	return rc;
 }
 
@@ -157,7 +156,7 @@ static bool java_rejects(struct span cert, const struct span *fields, size_t n)
 enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
     const struct ca_profile *p, struct err *e)
 {
-	struct buf warnings = {0};
+	CLEANUP(buf_free) struct buf warnings = {0};
 	struct err why = {0};
 	enum code rc = fit(v, cert, p, &warnings, &why);
 
@@ -171,7 +170,6 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 		    SPAN_ARG(p->name));
 	if (rc == E_OK)
 		output_warnings(f, buf_span(&warnings));
-	buf_free(&warnings);
 	if (rc == E_OK)
 		return E_OK;
 	return err_set(e, rc,
@@ -186,11 +184,10 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 void shared_cert_warn(
     FILE *f, const struct ca_view *v, const struct ca_node *only)
 {
-	struct buf lines = {0};
+	CLEANUP(buf_free) struct buf lines = {0};
 
 	shared_warnings(&lines, v, only, clock_unix_ms() / 1000);
 	output_clauses(f, buf_span(&lines));
-	buf_free(&lines);
 }
 
 /* ---- Signing ---- */
@@ -227,7 +224,7 @@ static enum code check_profiles(
  * whether there is one. */
 static bool warn_of_profiles(FILE *f, const struct ca_view *v, struct span cert)
 {
-	struct buf lines = {0};
+	CLEANUP(buf_free) struct buf lines = {0};
 	struct err why;
 	bool any = false;
 
@@ -239,7 +236,6 @@ static bool warn_of_profiles(FILE *f, const struct ca_view *v, struct span cert)
 		any = true;
 	}
 	output_warnings(f, buf_span(&lines));
-	buf_free(&lines);
 	return any;
 }
 
@@ -248,7 +244,7 @@ static bool warn_of_profiles(FILE *f, const struct ca_view *v, struct span cert)
 static bool cuts_off_profiles(
     const struct cli_args *a, const struct ca_view *v, struct span cert)
 {
-	struct buf warnings = {0};
+	CLEANUP(buf_free) struct buf warnings = {0};
 	bool cuts = false;
 
 	if (cli_flag(a, "--permit") || cli_flag(a, "--exclude-nodes") ||
@@ -259,7 +255,6 @@ static bool cuts_off_profiles(
 		    ca_profile_is_long(&v->profiles[i]) &&
 		    (fit(v, cert, &v->profiles[i], &warnings, NULL) != E_OK ||
 			warnings.len > 0);
-	buf_free(&warnings);
 	return cuts;
 }
 
@@ -267,7 +262,8 @@ static enum code sign(struct session *s, const struct ca_view *v,
     struct span spki, enum shared_exclusion exclusion, struct buf *der,
     struct err *e)
 {
-	struct buf restriction = {0}, constraints = {0};
+	CLEANUP(buf_free) struct buf restriction = {0};
+	CLEANUP(buf_free) struct buf constraints = {0};
 	struct issuer_plan p = plan_of(s, v);
 	enum code rc = read_restriction(s->args, v, &restriction, e);
 
@@ -279,8 +275,6 @@ static enum code sign(struct session *s, const struct ca_view *v,
 	    (rc = issuer_plan_check(&p, e)) == E_OK)
 		rc = issuer_cert_make(der, &p, spki, p.from_s,
 		    issuer_plan_life_s(&p, p.from_s, CA_SHARED_LIFE_S), e);
-	buf_free(&restriction);
-	buf_free(&constraints);
 	return rc;
 }
 
@@ -310,7 +304,7 @@ enum code shared_cert_make(struct session *s, const struct ca_view *v,
 static enum code check_limits(struct issuer_plan p, const struct ca_view *v,
     struct span cert, struct err *e)
 {
-	struct buf constraints = {0};
+	CLEANUP(buf_free) struct buf constraints = {0};
 	enum code rc = E_CONFLICT;
 
 	for (enum shared_exclusion x = SHARED_EXCLUDES_NOTHING;
@@ -323,7 +317,6 @@ static enum code check_limits(struct issuer_plan p, const struct ca_view *v,
 			rc = issuer_cert_check(
 			    &p, cert, ISSUER_END | ISSUER_LIMITS, e);
 	}
-	buf_free(&constraints);
 	return rc;
 }
 

@@ -17,7 +17,7 @@ enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)
 	struct ca_issuer_keys keys = {0};
 	const struct ca_view *v;
 	struct custody custody;
-	struct buf der = {0}, series = {0};
+	CLEANUP(buf_free) struct buf der = {0}, series = {0};
 	size_t n = 1;
 	bool force = false;
 	enum code rc = session_seen(s, &v, e);
@@ -34,8 +34,6 @@ enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)
 		.crl_series = buf_span(&series)}};
 	if (rc == E_OK)
 		rc = session_stage(s, c, n, "quorate issuer list", NULL, e);
-	buf_free(&der);
-	buf_free(&series);
 	return rc;
 }
 

@@ -12,6 +12,7 @@
 #include "cli/issuers/custody.h"
 #include "cli/change/draft.h"
 #include "cli/change/left.h"
+#include "cli/cleanup.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/issuers/shared_issuer.h"
@@ -33,7 +34,7 @@
 static enum code read_keys(const struct ca_node *n, const json_t *o,
     struct ca_issuer_keys *out, struct err *e)
 {
-	struct buf sig = {0};
+	CLEANUP(buf_free) struct buf sig = {0};
 	enum code rc =
 	    json_issuer_keys_take(json_object_get(o, "issuers"), out, e);
 
@@ -41,7 +42,6 @@ static enum code read_keys(const struct ca_node *n, const json_t *o,
 		rc = json_base64_take(o, "signature", &sig, e);
 	if (rc == E_OK)
 		rc = issuer_keys_check_member(out, n, buf_span(&sig), e);
-	buf_free(&sig);
 	return rc;
 }
 
@@ -63,19 +63,15 @@ static enum code ask_until_made(struct client *c, const char *path, json_t **out
 static enum code ask_node(struct session *s, const struct ca_view *v,
     const struct ca_node *n, const char *path, json_t **out, struct err *e)
 {
-	json_t *view = json_view(v);
+	json_auto_t *view = json_view(v);
 	char name[300] = "";
 	const char *server = name;
-	struct client *c = NULL;
+	CLEANUP(client_closep) struct client *c = NULL;
 	enum code rc;
 
 	(void)view_node_server(view_node(view, n->id), name, sizeof(name));
-	json_decref(view);
 	rc = session_client(s, &server, 1, ANSWER_MS, &c, e);
-	if (rc == E_OK)
-		rc = ask_until_made(c, path, out, e);
-	client_close(c);
-	return rc;
+	return rc == E_OK ? ask_until_made(c, path, out, e) : rc;
 }
 
 static enum code of_node(const struct ca_node *n, enum code rc, struct err *e)
@@ -91,7 +87,7 @@ static enum code ask_keys(struct session *s, const struct ca_view *v,
     struct err *e)
 {
 	char word[WORDS_MAX], path[WORDS_MAX + 32];
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	enum code rc = pki_kind_check(kind, e);
 
 	if (rc != E_OK)
@@ -106,7 +102,6 @@ static enum code ask_keys(struct session *s, const struct ca_view *v,
 		if (ca_key_kind(ca_issuer_spki(out, i)) != kind)
 			rc = err_set(e, E_DENIED,
 			    "it returned a key of another type than requested");
-	json_decref(o);
 	return of_node(n, rc, e);
 }
 
@@ -487,7 +482,7 @@ enum code successors_check_ml_dsa(
 						 rc == E_UNAVAILABLE);
 	     i++) {
 		struct err why = {0};
-		json_t *o = NULL;
+		json_auto_t *o = NULL;
 		enum code one;
 
 		if (v->nodes[i].removed)
@@ -499,7 +494,6 @@ enum code successors_check_ml_dsa(
 			    "run it with OpenSSL 3.5 or later first");
 		if ((one = of_node(&v->nodes[i], one, &why)) != E_OK)
 			rc = err_copy(e, one, &why);
-		json_decref(o);
 	}
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc, "every node must support ML-DSA");
@@ -530,7 +524,7 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 {
 	const char *cluster = a->operands_n > 0 ? a->operands[0] : NULL;
 	uint64_t ids[CA_LIST_MAX];
-	EVP_PKEY *key = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	const struct ca_view *v;
 	struct session *s;
 	json_t *view;
@@ -567,8 +561,5 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	    words_text(key_words, w.kind, word), n, n == 1 ? "" : "s");
 	if (rc == E_OK)
 		rc = root_key_open(a, s, what, &key, e);
-	if (rc == E_OK)
-		rc = rotate(a, s, ids, n, w, e);
-	EVP_PKEY_free(key);
-	return rc;
+	return rc == E_OK ? rotate(a, s, ids, n, w, e) : rc;
 }

@@ -30,7 +30,7 @@ static enum code take_kind(
 enum code ca_key_read_file(const struct cli_args *a, const char *path,
     EVP_PKEY **out, struct buf *certs, struct err *e)
 {
-	struct buf file = {0}, typed = {0};
+	CLEANUP(pki_wipe) struct buf file = {0}, typed = {0};
 	struct span password;
 	enum code rc = fs_read(path, PKI_KEY_FILE_MAX, &file, e);
 
@@ -42,16 +42,13 @@ enum code ca_key_read_file(const struct cli_args *a, const char *path,
 		rc = pki_key_file_read(
 		    path, buf_span(&file), &password, out, certs, e);
 	}
-	pki_wipe(&file);
-	pki_wipe(&typed);
 	return rc;
 }
 
 static enum code adopt(const struct cli_args *a, const char *from,
     struct operator_token_key *out, struct buf *certs_pem, struct err *e)
 {
-	struct buf unwanted = {0};
-	enum code rc;
+	CLEANUP(buf_free) struct buf unwanted = {0};
 
 	if (cli_value(a, "--root-key") != NULL)
 		return cli_usage(e,
@@ -59,10 +56,8 @@ static enum code adopt(const struct cli_args *a, const char *from,
 		    "existing key in an HSM or KMS, give its URI to --ca-key");
 	if (key_uri_is(span_str(from)))
 		return key_uri_take_root(from, 0, out, e);
-	rc = ca_key_read_file(
+	return ca_key_read_file(
 	    a, from, &out->key, certs_pem != NULL ? certs_pem : &unwanted, e);
-	buf_free(&unwanted);
-	return rc;
 }
 
 static enum code kind_check(EVP_PKEY *key, uint32_t wanted, struct err *e)
@@ -111,11 +106,10 @@ enum key_place ca_key_place_in(
     const char *dir, const char *file, uint32_t level)
 {
 	enum key_place place = PLACE_UNKNOWN;
-	struct buf stored = {0};
+	CLEANUP(pki_wipe) struct buf stored = {0};
 
 	if (level >= CA_LEVEL_1_2 &&
 	    datadir_get_private(dir, file, &stored, NULL) == E_OK)
 		place = key_uri_place(buf_span(&stored));
-	pki_wipe(&stored);
 	return place;
 }

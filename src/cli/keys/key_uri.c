@@ -17,7 +17,7 @@ static struct span text_of(struct span file, struct buf *room)
 
 enum key_place key_uri_place(struct span file)
 {
-	struct buf room = {0};
+	CLEANUP(pki_wipe) struct buf room = {0};
 	struct span text = text_of(file, &room);
 	enum key_place place = PLACE_FILE;
 
@@ -25,7 +25,6 @@ enum key_place key_uri_place(struct span file)
 		place = PLACE_KMS;
 	else if (pkcs11_is_uri(text))
 		place = PLACE_HSM;
-	pki_wipe(&room);
 	return place;
 }
 
@@ -36,26 +35,22 @@ bool key_uri_is(struct span text)
 
 bool key_uri_matches(struct span file, const char *uri)
 {
-	struct buf room = {0};
+	CLEANUP(pki_wipe) struct buf room = {0};
 	struct span text = text_of(file, &room), line;
-	bool same =
-	    pkcs11_uri_is_bound(text, uri) ||
-	    span_eq(kms_is_uri(text) && span_line(&text, &line) ? line : text,
-		text_trim(span_str(uri)));
 
-	pki_wipe(&room);
-	return same;
+	return pkcs11_uri_is_bound(text, uri) ||
+	       span_eq(
+		   kms_is_uri(text) && span_line(&text, &line) ? line : text,
+		   text_trim(span_str(uri)));
 }
 
 enum code key_uri_open_root(struct span file, EVP_PKEY **out, struct err *e)
 {
-	struct buf room = {0};
+	CLEANUP(pki_wipe) struct buf room = {0};
 	struct span text = text_of(file, &room);
-	enum code rc = kms_is_uri(text) ? kms_open(text, out, e)
-					: pkcs11_open_root(text, out, e);
 
-	pki_wipe(&room);
-	return rc;
+	return kms_is_uri(text) ? kms_open(text, out, e)
+				: pkcs11_open_root(text, out, e);
 }
 
 enum code key_uri_open_operator(struct span file, EVP_PKEY **out, struct err *e)

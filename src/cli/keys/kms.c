@@ -127,7 +127,7 @@ static enum code ask_signature(const struct kms_key *k, const uint8_t *digest,
     struct buf *sig, struct err *e)
 {
 	char hex[2 * P384_DIGEST_LEN + 1];
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc;
 
 	hex_encode(hex, digest, digest_len(k));
@@ -144,14 +144,13 @@ static enum code ask_signature(const struct kms_key *k, const uint8_t *digest,
 		    "the signature does not match the pinned public key; check "
 		    "that the URI names one key version, which signs with %s",
 		    is_rsa(k) ? "PKCS #1 v1.5 and SHA-256" : "ECDSA, in DER");
-	buf_free(&text);
 	return name_call(k, "sign", rc, e);
 }
 
 static size_t sign(void *ctx, struct span input, uint8_t *out, size_t room)
 {
 	struct kms_key *k = ctx;
-	struct buf sig = {0};
+	CLEANUP(buf_free) struct buf sig = {0};
 	struct err e = {0};
 	size_t n = 0;
 
@@ -170,7 +169,6 @@ static size_t sign(void *ctx, struct span input, uint8_t *out, size_t room)
 			    "The KMS has made %llu signatures so far.\n",
 			    (unsigned long long)k->signatures);
 	}
-	buf_free(&sig);
 	return n;
 }
 
@@ -179,14 +177,13 @@ static size_t sign(void *ctx, struct span input, uint8_t *out, size_t room)
 static enum code ask_key(struct kms_key *k, struct buf *spki, struct err *e)
 {
 	const struct kms_call c = {.verb = "key", .uri = k->uri};
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = strncmp(k->uri, KMS_YUBIKEY, strlen(KMS_YUBIKEY)) == 0
 			   ? yubikey_open(k->uri, &k->card, &text, e)
 			   : kms_program_run(&c, &text, e);
 
 	if (rc == E_OK)
 		rc = kms_public_key_read(buf_span(&text), spki, e);
-	buf_free(&text);
 	return name_call(k, "key", rc, e);
 }
 
@@ -201,7 +198,7 @@ static enum code wrap(struct kms_key *k, EVP_PKEY **out, struct err *e)
 enum code kms_open(struct span file, EVP_PKEY **out, struct err *e)
 {
 	struct kms_key *k = calloc(1, sizeof(*k));
-	struct buf now = {0};
+	CLEANUP(buf_free) struct buf now = {0};
 	enum code rc;
 
 	if (k == NULL)
@@ -215,7 +212,6 @@ enum code kms_open(struct span file, EVP_PKEY **out, struct err *e)
 		    "name the original key and version in the key file's "
 		    "first line",
 		    k->uri);
-	buf_free(&now);
 	if (rc == E_OK)
 		rc = pki_key_from_spki(buf_span(&k->spki), &k->public, e);
 	if (rc != E_OK || (rc = wrap(k, out, e)) != E_OK)
@@ -229,7 +225,7 @@ enum code kms_take(
 	/* No message is known to have this digest. */
 	static const uint8_t trial[P384_DIGEST_LEN] = "quorate trial signature";
 	struct kms_key *k = calloc(1, sizeof(*k));
-	struct buf sig = {0};
+	CLEANUP(buf_free) struct buf sig = {0};
 	enum code rc;
 
 	if (k == NULL)
@@ -241,7 +237,6 @@ enum code kms_take(
 		rc = pki_key_from_spki(buf_span(&k->spki), &k->public, e);
 	if (rc == E_OK)
 		rc = ask_signature(k, trial, &sig, e);
-	buf_free(&sig);
 	ERR_clear_error();
 	if (rc == E_OK)
 		rc = kms_file_write(&k->file, k->uri, buf_span(&k->spki), e);

@@ -142,7 +142,7 @@ enum code passphrase_unseal(const struct cli_args *a, struct span sealed,
     struct buf *out, struct err *e)
 {
 	const char *file = cli_value(a, "--passphrase-file");
-	struct buf phrase = {0}, raw = {0};
+	CLEANUP(pki_wipe) struct buf phrase = {0}, raw = {0};
 	enum code rc = file != NULL ? read_both(file, &phrase, &raw, e)
 				    : passphrase_get(a, false, &phrase, e);
 
@@ -153,8 +153,6 @@ enum code passphrase_unseal(const struct cli_args *a, struct span sealed,
 	if (rc == E_DENIED && raw.len > 0 &&
 	    !span_eq(buf_span(&raw), buf_span(&phrase)))
 		rc = pki_unseal(out, "root key", sealed, buf_span(&raw), e);
-	pki_wipe(&phrase);
-	pki_wipe(&raw);
 	return rc;
 }
 

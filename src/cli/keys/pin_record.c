@@ -65,14 +65,12 @@ void pin_record_version(struct pin_route *r, const char *file)
 bool pin_record_find(const struct pin_route *r, char why[PIN_WHY_MAX])
 {
 	char dir[PATH_MAX], path[PATH_MAX];
-	struct buf text = {0};
-	bool found = r->version[0] != '\0' && folder(dir, NULL) == E_OK &&
-		     path_of(r, dir, path, NULL) == E_OK &&
-		     fs_read(path, PIN_WHY_MAX, &text, NULL) == E_OK &&
-		     span_copy(why, PIN_WHY_MAX, buf_span(&text));
+	CLEANUP(buf_free) struct buf text = {0};
 
-	buf_free(&text);
-	return found;
+	return r->version[0] != '\0' && folder(dir, NULL) == E_OK &&
+	       path_of(r, dir, path, NULL) == E_OK &&
+	       fs_read(path, PIN_WHY_MAX, &text, NULL) == E_OK &&
+	       span_copy(why, PIN_WHY_MAX, buf_span(&text));
 }
 
 static enum code put(const struct pin_route *r, const char *why, struct err *e)

@@ -202,7 +202,7 @@ static void warn_of_pin_source(const struct pkcs11_uri *uri)
 static enum code test_pair(EVP_PKEY *key, struct err *e)
 {
 	const struct span text = span_str("quorate key test v1");
-	struct buf sig = {0}, spki = {0};
+	CLEANUP(buf_free) struct buf sig = {0}, spki = {0};
 	enum code rc;
 
 	if (pki_key_kind(key) == 0)
@@ -217,8 +217,6 @@ static enum code test_pair(EVP_PKEY *key, struct err *e)
 		rc = err_set(e, E_CONFLICT,
 		    "the public key or certificate with this key's ID or label "
 		    "belongs to another key; give the pair an ID of its own");
-	buf_free(&sig);
-	buf_free(&spki);
 	return rc;
 }
 

@@ -3,6 +3,7 @@
 #include <openssl/core_names.h>
 
 #include "base/clock.h"
+#include "cli/cleanup.h"
 #include "pki/root.h"
 #include "pki/x509/decode.h"
 
@@ -189,7 +190,7 @@ static CK_RV read_cert(const struct pkcs11_session *s, CK_OBJECT_HANDLE object,
 	static uint8_t room[CERT_MAX];
 	struct span der;
 	CK_RV rv = get(s, object, INTO(CKA_VALUE, room), &der);
-	X509 *cert = pki_cert_decode(der);
+	CLEANUP(X509_freep) X509 *cert = pki_cert_decode(der);
 	const EVP_PKEY *key = cert != NULL ? X509_get0_pubkey(cert) : NULL;
 	size_t len;
 
@@ -203,7 +204,6 @@ static CK_RV read_cert(const struct pkcs11_session *s, CK_OBJECT_HANDLE object,
 		       to->point, sizeof(to->point), &len) == 1) {
 		k->point = span_of(to->point, len);
 	}
-	X509_free(cert);
 	return rv;
 }
 

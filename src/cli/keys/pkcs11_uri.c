@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/percent.h"
+#include "base/scope.h"
 #include "base/text.h"
 
 #define SCHEME "pkcs11:"
@@ -261,7 +262,7 @@ enum code pkcs11_uri_bind(char text[FAR_URI_MAX], const struct pkcs11_uri *u,
 			 u->slot_manufacturer.len + u->library_description.len +
 			 u->library_manufacturer.len + u->library_version.len +
 			 u->module_name.len;
-	struct buf bound = {0};
+	CLEANUP(buf_free) struct buf bound = {0};
 	enum code rc;
 
 	if (by_slot == 0 || u->token.p != NULL || u->serial.p != NULL)
@@ -275,7 +276,6 @@ enum code pkcs11_uri_bind(char text[FAR_URI_MAX], const struct pkcs11_uri *u,
 	if (rc == E_OK && bound.len > 0 &&
 	    !span_copy(text, FAR_URI_MAX, buf_span(&bound)))
 		rc = err_set(e, E_INVAL, "the PKCS#11 URI is too long");
-	buf_free(&bound);
 	return rc;
 }
 

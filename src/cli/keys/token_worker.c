@@ -16,7 +16,7 @@ static bool has_session;
 
 static enum code pin_point(struct token_key *k, EVP_PKEY *key, struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = pki_key_spki(&spki, key, e);
 
 	if (rc == E_OK) { /* an SPKI ends in its point */
@@ -30,7 +30,6 @@ static enum code pin_point(struct token_key *k, EVP_PKEY *key, struct err *e)
 			    "and ID: connect the right partition");
 		k->known = true;
 	}
-	buf_free(&spki);
 	return rc;
 }
 

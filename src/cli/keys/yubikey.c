@@ -116,7 +116,7 @@ static enum code run(
 {
 	const char *name = y->typed && c.secret_fd == 0 ? PROMPT : SOURCE;
 	char value[KMS_URI_MAX] = "";
-	struct buf uri = {0};
+	CLEANUP(buf_free) struct buf uri = {0};
 	enum code rc;
 
 	if (c.secret_fd != 0)
@@ -129,7 +129,6 @@ static enum code run(
 	c.uri = (const char *)uri.p;
 	if ((rc = buf_check(&uri, e)) == E_OK)
 		rc = kms_program_run(&c, out, e);
-	buf_free(&uri);
 	return rc;
 }
 
@@ -219,13 +218,12 @@ static enum code leave_pin_to_program(
 
 static enum code check_card(const struct yubikey *y, struct err *e)
 {
-	struct buf now = {0};
+	CLEANUP(buf_free) struct buf now = {0};
 	enum code rc = ask_key(y, y->uri, &now, e);
 
 	if (rc == E_OK && !span_eq(buf_span(&now), buf_span(&y->pem)))
 		rc = err_set(e, E_CONFLICT,
 		    "another YubiKey is connected; connect the first again");
-	buf_free(&now);
 	return rc;
 }
 
@@ -304,7 +302,7 @@ enum code yubikey_open(
 static enum code present(
     struct yubikey *y, struct kms_call c, struct buf *out, struct err *e)
 {
-	struct buf said = {0};
+	CLEANUP(buf_free) struct buf said = {0};
 	enum code rc;
 
 	c.said = &said;
@@ -318,7 +316,6 @@ static enum code present(
 		pin_guard_end(&y->pin, rc == E_OK ? PIN_ACCEPTED : PIN_UNCLEAR,
 		    "the YubiKey did not sign");
 	}
-	buf_free(&said);
 	return rc;
 }
 

@@ -14,7 +14,7 @@ static enum code attempt(const char *context, const struct deny_place *at,
 {
 	const struct kubectl k = {.context = context, .ns = at->ns};
 	struct deny_plan plan = {0};
-	json_t *have;
+	json_auto_t *have = NULL;
 	enum code rc = kubectl_get(&k, KIND, at->name, &have, e);
 
 	*refused = false;
@@ -35,7 +35,6 @@ static enum code attempt(const char *context, const struct deny_place *at,
 		out->some_lack |= plan.kept == 0;
 	}
 	deny_plan_free(&plan);
-	json_decref(have);
 	return rc;
 }
 

@@ -35,7 +35,8 @@ void kube_node_hint(const struct kube_node *k, struct err *e)
 enum code kube_node_ready(const struct kube_node *k, bool *ready, struct err *e)
 {
 	char name[300];
-	json_t *pod, *list, *one;
+	json_auto_t *pod = NULL;
+	json_t *list, *one;
 	enum code rc;
 	size_t i;
 
@@ -50,7 +51,6 @@ enum code kube_node_ready(const struct kube_node *k, bool *ready, struct err *e)
 			*ready =
 			    strcmp(output_string(one, "status"), "True") == 0;
 	}
-	json_decref(pod);
 	return E_OK;
 }
 
@@ -114,7 +114,7 @@ enum code kube_node_host(
     const struct kube_node *k, char host[256], struct err *e)
 {
 	const char *name = k->config.kubernetes_load_balancer, *at;
-	json_t *service = NULL;
+	json_auto_t *service = NULL;
 	enum code rc = E_OK;
 
 	at = k->config.advertise;
@@ -127,20 +127,18 @@ enum code kube_node_host(
 		    "Service %s in context %s has no address yet: wait for the "
 		    "load balancer, or set the chart's value address",
 		    name, k->kubectl.context);
-	json_decref(service);
 	return rc;
 }
 
 enum code kube_node_check_host(const struct kube_node *k, struct err *e)
 {
 	const char *name = k->config.kubernetes_load_balancer;
-	json_t *service = NULL;
+	json_auto_t *service = NULL;
 	size_t n = 0;
 
 	if (k->config.advertise[0] == '\0' && name[0] != '\0' &&
 	    kubectl_get(&k->kubectl, "service", name, &service, NULL) == E_OK)
 		n = json_balancer_count(service);
-	json_decref(service);
 	return n < 2 ? E_OK
 		     : err_set(e, E_CONFLICT,
 			   "the load balancer in context %s has %zu addresses, "
@@ -166,8 +164,8 @@ void kube_node_warn_host(const struct kube_node *k, FILE *f)
 enum code kube_node_invite(
     struct kube_node *k, const struct join_token *t, struct err *e)
 {
-	struct buf text = {0};
-	json_t *o = NULL;
+	CLEANUP(pki_wipe) struct buf text = {0};
+	json_auto_t *o = NULL;
 	enum code rc = join_token_format(&text, t, e);
 
 	if (rc == E_OK) {
@@ -176,24 +174,20 @@ enum code kube_node_invite(
 			       : kubectl_put_secret(&k->kubectl,
 				     k->config.kubernetes_identity, o, e);
 	}
-	json_decref(o);
-	pki_wipe(&text);
 	return rc;
 }
 
 enum code kube_node_token(
     struct kube_node *k, struct join_token *t, struct err *e)
 {
-	struct buf text = {0};
-	json_t *secret;
+	CLEANUP(pki_wipe) struct buf text = {0};
+	json_auto_t *secret = NULL;
 	enum code rc = kubectl_get(
 	    &k->kubectl, "secret", k->config.kubernetes_identity, &secret, e);
 
 	if (rc == E_OK && json_base64_take(json_object_get(secret, "data"),
 			      "token", &text, NULL) == E_OK)
 		(void)!join_token_parse(buf_span(&text), t, NULL);
-	json_decref(secret);
-	pki_wipe(&text);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -207,9 +201,9 @@ enum code kube_node_forget(struct kube_node *k, struct err *e)
 static enum code read_request(const json_t *data, const struct join_token *t,
     struct join_request *r, struct err *e)
 {
-	struct buf text = {0}, body = {0};
+	CLEANUP(buf_free) struct buf text = {0}, body = {0};
 	uint8_t mac[SHA256_LEN];
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	enum code rc = json_base64_take(data, "request", &text, e);
 
 	if (rc == E_OK)
@@ -221,17 +215,14 @@ static enum code read_request(const json_t *data, const struct join_token *t,
 	if (rc == E_OK)
 		rc = join_request_read(r, buf_span(&body), mac, t->secret, e);
 	r->level_max = join_post_level(o);
-	json_decref(o);
-	buf_free(&text);
-	buf_free(&body);
 	return rc;
 }
 
 enum code kube_node_asked(
     struct kube_node *k, struct join_request *r, struct err *e)
 {
-	struct join_token t = {0};
-	json_t *secret = NULL;
+	CLEANUP(join_token_free) struct join_token t = {0};
+	json_auto_t *secret = NULL;
 	enum code rc = kube_node_token(k, &t, e);
 
 	if (rc == E_OK)
@@ -242,8 +233,6 @@ enum code kube_node_asked(
 		rc = err_set(e, E_NOTFOUND,
 		    "the node in context %s has made no join request",
 		    k->kubectl.context);
-	json_decref(secret);
-	join_token_free(&t);
 	return rc;
 }
 
@@ -251,7 +240,8 @@ enum code kube_node_request(struct kube_node *k, const struct join_token *t,
     struct join_request *r, struct err *e)
 {
 	WAIT_LOOP(w, .what = "the node's join request", .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
-		json_t *secret, *data;
+		json_auto_t *secret = NULL;
+		json_t *data;
 		enum code rc = kubectl_get(&k->kubectl, "secret",
 		    k->config.kubernetes_identity, &secret, e);
 
@@ -261,7 +251,6 @@ enum code kube_node_request(struct kube_node *k, const struct join_token *t,
 			rc = json_object_get(data, "request") != NULL
 				 ? read_request(data, t, r, e)
 				 : E_DENIED;
-		json_decref(secret);
 		if (rc != E_DENIED)
 			return rc;
 	}
@@ -302,13 +291,12 @@ static enum code wait_taken(struct kube_node *k, const struct join_token *t,
     const json_t *founding, struct err *e)
 {
 	WAIT_LOOP(w, .what = "the node to start with its identity", .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
-		json_t *secret;
+		json_auto_t *secret = NULL;
 		enum code rc = kubectl_get(&k->kubectl, "secret",
 		    k->config.kubernetes_identity, &secret, e);
 
 		if (rc == E_OK)
 			rc = check_keys(k, secret, t, founding, e);
-		json_decref(secret);
 		if (rc == E_NOTFOUND)
 			return E_OK; /* the node takes it away once it runs */
 		if (rc != E_OK)
@@ -325,14 +313,12 @@ static enum code wait_taken(struct kube_node *k, const struct join_token *t,
 enum code kube_node_answer(
     struct kube_node *k, struct span answer, struct err *e)
 {
-	struct join_token t = {0};
-	json_t *founding, *texts = NULL;
+	CLEANUP(join_token_free) struct join_token t = {0};
+	json_auto_t *founding = NULL, *texts = NULL;
 	enum code rc = json_need_object(answer, &founding, e);
 
-	if (kube_node_is_ready(k)) {
-		json_decref(founding);
+	if (kube_node_is_ready(k))
 		return E_OK;
-	}
 	if (rc == E_OK)
 		rc = join_token_parse(
 		    span_str(output_string(founding, "token")), &t, e);
@@ -345,10 +331,5 @@ enum code kube_node_answer(
 			 : kubectl_put_secret(&k->kubectl,
 			       k->config.kubernetes_identity, texts, e);
 	}
-	if (rc == E_OK)
-		rc = wait_taken(k, &t, founding, e);
-	join_token_free(&t);
-	json_decref(texts);
-	json_decref(founding);
-	return rc;
+	return rc == E_OK ? wait_taken(k, &t, founding, e) : rc;
 }

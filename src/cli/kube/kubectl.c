@@ -33,11 +33,9 @@ static enum code run(const struct kubectl *k, const char *const *verb,
 static enum code call(const struct kubectl *k, const char *const *verb,
     struct buf *out, struct err *e)
 {
-	struct kubectl_process p = {.out = out};
-	enum code rc = run(k, verb, &p, e);
+	CLEANUP(kubectl_process_free) struct kubectl_process p = {.out = out};
 
-	kubectl_process_free(&p);
-	return rc;
+	return run(k, verb, &p, e);
 }
 
 /* ---- Objects ---- */
@@ -46,7 +44,7 @@ enum code kubectl_get(const struct kubectl *k, const char *kind,
     const char *name, json_t **out, struct err *e)
 {
 	const char *const words[] = {kind, name, "--output=json", NULL};
-	struct buf text = {0};
+	CLEANUP(pki_wipe) struct buf text = {0};
 	enum code rc = kubectl_read(k, words, &text, e);
 
 	*out = NULL;
@@ -60,7 +58,6 @@ enum code kubectl_get(const struct kubectl *k, const char *kind,
 			rc = err_set(e, E_UNAVAILABLE,
 			    "kubectl get %s %s: not JSON", kind, name);
 	}
-	pki_wipe(&text);
 	return rc;
 }
 
@@ -104,7 +101,7 @@ enum code kubectl_delete(
 {
 	const char *verb[] = {"delete", kind, name, "--ignore-not-found",
 	    FOR_REAL, "--interactive=false", NULL};
-	struct kubectl_process p = {0};
+	CLEANUP(kubectl_process_free) struct kubectl_process p = {0};
 	enum code rc = run(k, verb, &p, e);
 
 	/* A kubectl that lacks the flag never asks. */
@@ -113,21 +110,19 @@ enum code kubectl_delete(
 		verb[5] = NULL;
 		rc = call(k, verb, NULL, e);
 	}
-	kubectl_process_free(&p);
 	return rc;
 }
 
 enum code kubectl_drop_secret(
     const struct kubectl *k, const char *name, struct err *e)
 {
-	json_t *left;
+	json_auto_t *left = NULL;
 	enum code rc = kubectl_delete(k, "secret", name, e);
 
 	if (rc != E_OK)
 		return rc;
 	/* kubectl also exits with 0 when a deletion is not confirmed. */
 	rc = kubectl_get(k, "secret", name, &left, e);
-	json_decref(left);
 	if (rc != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	return err_set(e, E_UNAVAILABLE,
@@ -170,11 +165,10 @@ static enum code send(const struct kubectl *k, const char *action,
 {
 	const char *verb[] = {
 	    action, "--filename=-", dry_run, "--save-config=false", NULL};
+	CLEANUP(kubectl_process_free)
 	struct kubectl_process p = {.input = manifest};
-	enum code rc = run_with_input(k, verb, &p, e);
 
-	kubectl_process_free(&p);
-	return rc;
+	return run_with_input(k, verb, &p, e);
 }
 
 enum code kubectl_put_secret(const struct kubectl *k, const char *name,
@@ -249,8 +243,8 @@ enum code kubectl_annotate(const struct kubectl *k, const char *kind,
 /* No binding names this account, so it has only what every pod has. */
 static char *review_of(const char *ns, const char *right)
 {
-	json_t *review = json_pack("{s:s, s:s, s:{s:s, s:[s, s], "
-				   "s:{s:s, s:s, s:s}}}",
+	json_auto_t *review = json_pack("{s:s, s:s, s:{s:s, s:[s, s], "
+					"s:{s:s, s:s, s:s}}}",
 	    "apiVersion", "authorization.k8s.io/v1", "kind",
 	    "SubjectAccessReview", "spec", "user",
 	    "system:serviceaccount:quorate-rbac-check:any-pod", "groups",
@@ -259,7 +253,6 @@ static char *review_of(const char *ns, const char *right)
 	    "namespace", ns);
 	char *text = json_dumps(review, JSON_COMPACT);
 
-	json_decref(review);
 	return text;
 }
 
@@ -272,7 +265,8 @@ static enum kubectl_access check_right(
 	    "--output=jsonpath={.status.allowed}", NULL};
 	enum kubectl_access access = ACCESS_UNKNOWN;
 	char *review = review_of(k->ns, right);
-	struct buf said = {0};
+	CLEANUP(buf_free) struct buf said = {0};
+	CLEANUP(kubectl_process_free)
 	struct kubectl_process p = {
 	    .input = span_str(review != NULL ? review : ""), .out = &said};
 
@@ -290,8 +284,6 @@ static enum kubectl_access check_right(
 	else
 		(void)err_set(why, E_UNAVAILABLE,
 		    "the SubjectAccessReview has no answer");
-	kubectl_process_free(&p);
-	buf_free(&said);
 	free(review);
 	return access;
 }

@@ -23,7 +23,7 @@ void mesh_unseen(struct mesh *m, const char *what, const struct err *why)
 
 char *mesh_get_text(struct mesh *m, const char *what, const char *const *words)
 {
-	struct buf out = {0};
+	CLEANUP(buf_free) struct buf out = {0};
 	struct err e = {0};
 	char *text = NULL;
 
@@ -34,7 +34,6 @@ char *mesh_get_text(struct mesh *m, const char *what, const char *const *words)
 	}
 	if (text == NULL)
 		mesh_unseen(m, what, &e);
-	buf_free(&out);
 	return text;
 }
 
@@ -188,14 +187,11 @@ static json_t *describe(const json_t *o, const char *chart, bool daemons)
 static char *map_text(struct mesh *m, const char *name, const char *key)
 {
 	struct err e = {0};
-	json_t *map = NULL;
-	char *text;
+	json_auto_t *map = NULL;
 
 	if (kubectl_get(&m->kubectl, "configmap", name, &map, &e) != E_OK)
 		mesh_unseen(m, name, &e);
-	text = strdup(output_string(json_object_get(map, "data"), key));
-	json_decref(map);
-	return text;
+	return strdup(output_string(json_object_get(map, "data"), key));
 }
 
 /* The value of a line "KEY: VALUE" of a YAML text that does not stand further
@@ -273,8 +269,9 @@ static enum code read_istiods(struct mesh *m, struct err *e)
 {
 	static const char *const words[] = {
 	    "deployments", "--selector=app=istiod", "--output=json", NULL};
-	struct buf text = {0};
-	json_t *list = NULL, *one;
+	CLEANUP(buf_free) struct buf text = {0};
+	json_auto_t *list = NULL;
+	json_t *one;
 	size_t i;
 	enum code rc = kubectl_read(&m->kubectl, words, &text, e);
 
@@ -290,8 +287,6 @@ static enum code read_istiods(struct mesh *m, struct err *e)
 	{
 		add_istiod(m, one);
 	}
-	json_decref(list);
-	buf_free(&text);
 	return rc;
 }
 
@@ -317,7 +312,8 @@ static void read_ztunnels(struct mesh *m)
 {
 	static const char *const words[] = {
 	    "daemonsets", "--all-namespaces", "--output=json", NULL};
-	json_t *list = mesh_get(m, "DaemonSets of all namespaces", words), *one;
+	json_auto_t *list = mesh_get(m, "DaemonSets of all namespaces", words);
+	json_t *one;
 	size_t i;
 
 	m->has_ztunnels = list != NULL;
@@ -330,7 +326,6 @@ static void read_ztunnels(struct mesh *m)
 		    0)
 			add_ztunnel(m, one);
 	}
-	json_decref(list);
 }
 
 /* ---- What else there is ---- */
@@ -339,15 +334,12 @@ static bool is_there(
     struct mesh *m, const char *kind, const char *name, const char *output)
 {
 	const char *const words[] = {kind, name, output, NULL};
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	struct err e = {0};
-	bool there;
 
 	if (kubectl_read(&m->kubectl, words, &text, &e) != E_OK)
 		mesh_unseen(m, name, &e);
-	there = text.len > 0;
-	buf_free(&text);
-	return there;
+	return text.len > 0;
 }
 
 static size_t count_machines(struct mesh *m)

@@ -158,7 +158,8 @@ void mesh_read_controllers(struct mesh *m)
 	    "--all-namespaces", (CONTROLLERS),
 	    "--allow-missing-template-keys=true", NULL};
 	char *text = mesh_get_text(m, "the controllers of workloads", words);
-	json_t *all = text == NULL ? NULL : take_controllers(text), *row;
+	json_auto_t *all = text == NULL ? NULL : take_controllers(text);
+	json_t *row;
 	size_t i;
 
 	free(text);
@@ -175,7 +176,6 @@ void mesh_read_controllers(struct mesh *m)
 		if (json_object_update(row, json_object_get(all, key)) != 0)
 			json_object_set_new(row, "foreign", json_true());
 	}
-	json_decref(all);
 }
 
 /* ---- Restarts ---- */

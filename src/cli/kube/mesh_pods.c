@@ -195,7 +195,8 @@ static bool keep_earliest(json_t *row, const char *name, const char *time)
 /* rows: the rows of m->workloads by their description. */
 static bool add_pod(struct mesh *m, json_t *rows, const char *const f[FIELDS])
 {
-	json_t *fresh = describe(f), *row;
+	json_auto_t *fresh = describe(f);
+	json_t *row;
 	char *key = fresh == NULL ? NULL : json_dumps(fresh, JSON_COMPACT);
 	bool ok = key != NULL;
 
@@ -211,13 +212,12 @@ static bool add_pod(struct mesh *m, json_t *rows, const char *const f[FIELDS])
 	ok = ok && json_array_append_new(json_object_get(row, "pods"),
 		       json_string(f[POD_NAME])) == 0;
 	free(key);
-	json_decref(fresh);
 	return ok;
 }
 
 static bool take_pods(struct mesh *m, char *text)
 {
-	json_t *rows = json_object();
+	json_auto_t *rows = json_object();
 	char *line;
 	bool ok = rows != NULL;
 
@@ -229,14 +229,13 @@ static bool take_pods(struct mesh *m, char *text)
 		if (f[CA][0] != '\0' || f[ZTUNNEL_CA][0] != '\0')
 			ok = add_pod(m, rows, f);
 	}
-	json_decref(rows);
 	return ok;
 }
 
 void mesh_read_pods(struct mesh *m)
 {
 	static const char what[] = "pods of all namespaces";
-	struct buf output = {0};
+	CLEANUP(buf_free) struct buf output = {0};
 	bool made = make_template(&output);
 	const char *const words[] = {"pods", "--all-namespaces",
 	    "--field-selector=status.phase!=Succeeded,status.phase!=Failed",
@@ -252,5 +251,4 @@ void mesh_read_pods(struct mesh *m)
 		mesh_unseen(m, what, &e);
 	}
 	free(text);
-	buf_free(&output);
 }

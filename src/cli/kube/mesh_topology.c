@@ -38,7 +38,8 @@ static void set_text(json_t *o, const char *name, const char *text, size_t len)
 static bool read_service(struct mesh *m, json_t *remote)
 {
 	static const char *const words[] = {"services", "--output=json", NULL};
-	json_t *list = mesh_get(m, "Istio's Services", words), *one;
+	json_auto_t *list = mesh_get(m, "Istio's Services", words);
+	json_t *one;
 	bool found = false;
 	size_t i;
 
@@ -57,7 +58,6 @@ static bool read_service(struct mesh *m, json_t *remote)
 		found = true;
 		set_text(remote, "address", host, strlen(host));
 	}
-	json_decref(list);
 	return found;
 }
 
@@ -79,7 +79,8 @@ static bool read_injectors(struct mesh *m, json_t *remote)
 {
 	static const char *const words[] = {"mutatingwebhookconfigurations",
 	    "--selector=app=sidecar-injector", "--output=json", NULL};
-	json_t *list = mesh_get(m, "Istio's webhooks", words), *one;
+	json_auto_t *list = mesh_get(m, "Istio's webhooks", words);
+	json_t *one;
 	bool found = false;
 	size_t i;
 
@@ -98,7 +99,6 @@ static bool read_injectors(struct mesh *m, json_t *remote)
 		found = true;
 		set_text(remote, "address", url + 8, strcspn(url + 8, "/"));
 	}
-	json_decref(list);
 	return found;
 }
 
@@ -106,19 +106,18 @@ static void read_primaries(struct mesh *m, json_t *remote)
 {
 	const char *const words[] = {
 	    "namespace", m->kubectl.ns, "--output=json", NULL};
-	json_t *ns = mesh_get(m, "Istio's namespace", words);
+	json_auto_t *ns = mesh_get(m, "Istio's namespace", words);
 	const char *names = output_string(
 	    json_object_get(json_object_get(ns, "metadata"), "annotations"),
 	    "topology.istio.io/controlPlaneClusters");
 
 	set_text(remote, "primaries", names, strlen(names));
-	json_decref(ns);
 }
 
 void mesh_read_topology(struct mesh *m)
 {
 	bool has_istiod = json_array_size(m->istiods) > 0;
-	json_t *remote = json_pack(
+	json_auto_t *remote = json_pack(
 	    "{s:s, s:s, s:s}", "cluster", "", "address", "", "primaries", "");
 	bool is_remote = read_service(m, remote);
 
@@ -130,5 +129,4 @@ void mesh_read_topology(struct mesh *m)
 		read_primaries(m, remote);
 		m->remote = json_incref(remote);
 	}
-	json_decref(remote);
 }

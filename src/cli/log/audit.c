@@ -3,6 +3,7 @@
 #include "cli/session/audit.h"
 #include "cli/certs/select.h"
 #include "cli/change/acknowledge.h"
+#include "cli/cleanup.h"
 #include "cli/session/local.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output_csv.h"
@@ -11,17 +12,14 @@
 static enum code list_log(struct session *s, const struct period *period,
     json_t **rows, struct err *e)
 {
-	json_t *others = json_array();
+	json_auto_t *others = json_array();
 	const struct ca_view *v;
 	enum code rc = fetch_acts(s, others, e);
 
 	/* Later than they: so it holds whoever could sign the newest. */
 	if (rc == E_OK)
 		rc = session_trust(s, &v, e);
-	if (rc == E_OK)
-		rc = list_acts(s->trust, others, period, rows, e);
-	json_decref(others);
-	return rc;
+	return rc == E_OK ? list_acts(s->trust, others, period, rows, e) : rc;
 }
 
 /* The signatures are checked as of the trust that the session has. */
@@ -30,10 +28,10 @@ static enum code list_journaled(struct session *s, const json_t *o,
 {
 	const struct ca *state = ca_replay_state(s->trust);
 	size_t first = json_array_size(rows);
-	struct ca_replay *copy = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *copy = NULL;
 	struct ca_trust_entry t, next;
 	const struct ca_view *v;
-	struct buf raw = {0};
+	CLEANUP(buf_free) struct buf raw = {0};
 	enum code rc = json_entry_read(o, &t, &raw, e);
 
 	next = (struct ca_trust_entry){ca_applied(state) + 1,
@@ -52,8 +50,6 @@ static enum code list_journaled(struct session *s, const json_t *o,
 		    json_sprintf(
 			"not yet logged: %s", output_string(row, "what")));
 	}
-	ca_replay_close(copy);
-	buf_free(&raw);
 	return rc;
 }
 
@@ -94,7 +90,7 @@ static enum code print_acts(
 static enum code run_audit(struct cli_args *a, struct err *e)
 {
 	struct period period;
-	json_t *rows = NULL;
+	json_auto_t *rows = NULL;
 	struct session *s;
 	enum code rc = period_read(a, &period, e);
 
@@ -104,10 +100,7 @@ static enum code run_audit(struct cli_args *a, struct err *e)
 	rc = list_log(s, &period, &rows, e);
 	if (rc == E_OK)
 		rc = list_journal(s, &period, rows, e);
-	if (rc == E_OK)
-		rc = print_acts(a, rows, e);
-	json_decref(rows);
-	return rc;
+	return rc == E_OK ? print_acts(a, rows, e) : rc;
 }
 
 const struct cli_command cli_audit[] = {

@@ -55,7 +55,7 @@ static enum code ask(const struct comparing *c, size_t server,
     const uint64_t *size, struct past *out, struct err *e)
 {
 	char path[60] = "/v1/past";
-	json_t *o;
+	json_auto_t *o = NULL;
 	enum code rc;
 
 	if (size != NULL)
@@ -73,7 +73,6 @@ static enum code ask(const struct comparing *c, size_t server,
 		    out->root, SHA256_LEN, output_string(o, "root"), e);
 	if (rc == E_OK)
 		rc = json_path_take(json_object_get(o, "path"), &out->path, e);
-	json_decref(o);
 	return rc;
 }
 
@@ -100,7 +99,7 @@ static enum code read_files(
 
 	for (int i = 0; rc == E_OK && i < a->operands_n; i++) {
 		struct seen *now = &c->seen[c->n];
-		struct buf text = {0};
+		CLEANUP(buf_free) struct buf text = {0};
 
 		*now =
 		    (struct seen){.who = a->operands[i], .server = CLIENT_ANY};
@@ -108,7 +107,6 @@ static enum code read_files(
 		rc = input_lines(now->who, NOTE_MAX, &text, e);
 		if (rc == E_OK)
 			rc = take_note(c, now, buf_span(&text), e);
-		buf_free(&text);
 	}
 	return rc;
 }
@@ -233,7 +231,7 @@ static enum code tell(
     const struct cli_args *a, const struct comparing *c, struct err *e)
 {
 	size_t n = json_array_size(c->conflicts);
-	json_t *list = heads(c);
+	json_auto_t *list = heads(c);
 	enum code rc = E_OK;
 
 	if (a->form == FORM_JSON) {
@@ -247,7 +245,6 @@ static enum code tell(
 		rc = output_list(a, list, columns, "No server answered.", e);
 		print_conflicts(a->out, c->conflicts);
 	}
-	json_decref(list);
 	if (rc == E_OK && n > 0)
 		return err_set(e, E_CONFLICT,
 		    "split brain: the log has forked; save this output (-o "

@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "ca/apply/offline.h"
 #include "ca/model/heirs.h"
+#include "cli/cleanup.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "wire/wire.h"
@@ -317,12 +318,11 @@ static enum code take_entry(struct coverage *c, const struct ca_view *trust,
 enum code coverage_take(struct coverage *c, const struct ca_view *trust,
     const struct ca_record *record, struct err *e)
 {
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	enum code rc = wire_entry_decode(record->raw, &c->entry, &mem, e);
 
 	if (rc == E_OK)
 		rc = take_entry(c, trust, record, e);
-	wire_free(mem);
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc, "record %llu",
 				(unsigned long long)record->index);

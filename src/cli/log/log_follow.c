@@ -73,7 +73,7 @@ static void print_words(FILE *f, const json_t *event)
 
 static void print(struct following *f, const json_t *events)
 {
-	struct buf line = {0};
+	CLEANUP(buf_free) struct buf line = {0};
 
 	for (size_t i = 0; i < json_array_size(events) && f->end.code == E_OK;
 	     i++) {
@@ -88,7 +88,6 @@ static void print(struct following *f, const json_t *events)
 			err_set(&f->end, E_IO, "cannot write the output: %s",
 			    strerror(errno));
 	}
-	buf_free(&line);
 }
 
 static void end(struct following *f, enum code rc, const struct err *why)
@@ -218,7 +217,7 @@ static bool ask(struct source *from)
 	struct err why = {0};
 	bool more = false;
 	uint64_t asked;
-	json_t *o;
+	json_auto_t *o = NULL;
 	enum code rc;
 
 	pthread_mutex_lock(&f->lock);
@@ -247,7 +246,6 @@ static bool ask(struct source *from)
 	if (f->end.code != E_OK)
 		platform_semaphore_post(&f->wake);
 	pthread_mutex_unlock(&f->lock);
-	json_decref(o);
 	return more;
 }
 
@@ -343,7 +341,7 @@ static enum code meet_members(struct following *f, struct err *e)
 	struct session *s = f->s;
 	const struct ca_view *v;
 	struct client *all;
-	json_t *view;
+	json_auto_t *view = NULL;
 	enum code rc = session_known(s, &v, e);
 
 	if (rc != E_OK || v->trust_index == f->met)
@@ -354,7 +352,6 @@ static enum code meet_members(struct following *f, struct err *e)
 		 ? everywhere_client(s, view, &all, e)
 		 : session_client(s, (const char *const *)s->servers,
 		       s->servers_n, 0, &all, e);
-	json_decref(view);
 	if (rc != E_OK)
 		return rc;
 	client_close(s->client);

@@ -14,6 +14,7 @@
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/certs/select.h"
+#include "cli/cleanup.h"
 #include "json/json.h"
 #include "pki/x509/decode.h"
 
@@ -33,13 +34,12 @@ static void add_line(struct buf *out, const char *name, struct span bytes)
 enum code proof_write(struct buf *out, const struct ca_view *v,
     const struct ca_record *of, const struct ca_proof *p, struct err *e)
 {
-	struct buf extra = {0};
+	CLEANUP(buf_free) struct buf extra = {0};
 
 	buf_add_u64be(&extra, of->index);
 	buf_add_span(&extra, p->row);
 	out->failed |= extra.failed;
 	add_line(out, FIRST "\nextra ", buf_span(&extra));
-	buf_free(&extra);
 	buf_printf(out, "index %llu\n", (unsigned long long)of->leaf);
 	for (size_t i = 0; i < p->path.n; i++)
 		add_line(out, "", span_of(p->path.hash[i], SHA256_LEN));
@@ -61,7 +61,7 @@ static bool read_bytes_of(struct span line, const char *name, struct buf *out)
 /* Up to the empty line. */
 static bool read_path(struct span *text, struct tlog_proof *out)
 {
-	struct buf hash = {0};
+	CLEANUP(buf_free) struct buf hash = {0};
 	struct span line;
 	bool good = true;
 
@@ -72,7 +72,6 @@ static bool read_path(struct span *text, struct tlog_proof *out)
 		if (good)
 			memcpy(out->hash[out->n++], hash.p, SHA256_LEN);
 	}
-	buf_free(&hash);
 	return good;
 }
 
@@ -166,7 +165,7 @@ static enum code add_cosignatures(struct buf *out, const struct ca_view *v,
 
 enum code run_log_prove(struct cli_args *a, struct err *e)
 {
-	struct buf row = {0}, text = {0};
+	CLEANUP(buf_free) struct buf row = {0}, text = {0};
 	const struct ca_view *v;
 	struct ca_record record;
 	struct ca_proof p;
@@ -193,8 +192,6 @@ enum code run_log_prove(struct cli_args *a, struct err *e)
 		rc = output_pack(a, e, "{s:s%}", "proof", text.p, text.len);
 	else if (rc == E_OK)
 		rc = output_document(a, buf_span(&text), e);
-	buf_free(&row);
-	buf_free(&text);
 	return rc;
 }
 
@@ -218,11 +215,11 @@ static const struct column fields[] = {
 static enum code same_cert(
     struct span der, const struct ca_issue *i, struct err *e)
 {
-	X509 *x = pki_cert_decode(der);
+	CLEANUP(X509_freep) X509 *x = pki_cert_decode(der);
 	struct pki_issuer from = {.not_after_s = i->not_after_s,
 	    .kind = pki_signed_by(der),
 	    .delegates = true};
-	struct buf logged = {0};
+	CLEANUP(buf_free) struct buf logged = {0};
 	const uint8_t *name = NULL;
 	enum code rc = E_OK;
 
@@ -236,8 +233,6 @@ static enum code same_cert(
 	if (rc == E_OK && !span_eq(buf_span(&logged), der))
 		rc = err_set(
 		    e, E_DENIED, "the proof is for a different certificate");
-	buf_free(&logged);
-	X509_free(x);
 	ERR_clear_error();
 	return rc;
 }
@@ -245,21 +240,19 @@ static enum code same_cert(
 static enum code check_cert(
     const char *file, const struct ca_issue *i, struct err *e)
 {
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc = input_leaf(file, &der, e);
 
 	if (rc == E_OK && (rc = same_cert(buf_span(&der), i, e)) != E_OK)
 		err_wrap(e, rc, "%s", file);
-	buf_free(&der);
 	return rc;
 }
 
 static enum code tell(struct cli_args *a, const struct ca_record *r,
     const struct ca_issue *i, const struct pki_note *is, struct err *e)
 {
-	json_t *o = json_object();
+	json_auto_t *o = json_object();
 	char at[32];
-	enum code rc;
 
 	time_text_s(at, is->head.time_ms / 1000);
 	json_set(o, "serial", json_hex(i->serial, sizeof(i->serial)));
@@ -274,9 +267,7 @@ static enum code tell(struct cli_args *a, const struct ca_record *r,
 	json_set(o, "voters", json_u64(is->keys));
 	json_set(o, "signed",
 	    json_sprintf("by %zu of %zu nodes, %s", is->signers, is->keys, at));
-	rc = json_failed(o) ? err_nomem(e) : output_object(a, o, fields, e);
-	json_decref(o);
-	return rc;
+	return json_failed(o) ? err_nomem(e) : output_object(a, o, fields, e);
 }
 
 static enum code show(struct cli_args *a, const struct ca_record *r,
@@ -284,7 +275,7 @@ static enum code show(struct cli_args *a, const struct ca_record *r,
 {
 	struct ca_entry *en = calloc(1, sizeof(*en));
 	const char *cert = cli_value(a, "--cert");
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	enum code rc;
 
 	if (en == NULL)
@@ -298,7 +289,6 @@ static enum code show(struct cli_args *a, const struct ca_record *r,
 		rc = check_cert(cert, &en->u.issue, e);
 	if (rc == E_OK)
 		rc = tell(a, r, &en->u.issue, is, e);
-	wire_free(mem);
 	free(en);
 	return rc;
 }
@@ -326,7 +316,8 @@ enum code proof_check_witnesses(
 
 static enum code verify(struct cli_args *a, struct err *e)
 {
-	struct buf text = {0}, keys = {0}, row = {0};
+	CLEANUP(buf_free) struct buf text = {0}, keys = {0};
+	CLEANUP(buf_free) struct buf row = {0};
 	const char *file = a->operands[0], *keys_file;
 	struct ca_record record = {0};
 	struct pki_note is = {0};
@@ -344,12 +335,7 @@ static enum code verify(struct cli_args *a, struct err *e)
 	}
 	if (rc == E_OK)
 		rc = proof_check_witnesses(a, &is, e);
-	if (rc == E_OK)
-		rc = show(a, &record, &is, e);
-	buf_free(&text);
-	buf_free(&keys);
-	buf_free(&row);
-	return rc;
+	return rc == E_OK ? show(a, &record, &is, e) : rc;
 }
 
 enum code run_log_verify(struct cli_args *a, struct err *e)

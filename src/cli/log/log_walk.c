@@ -2,6 +2,7 @@
 #include "cli/log/log_walk.h"
 
 #include "audit/acts.h"
+#include "base/scope.h"
 #include "pki/pki.h"
 
 static enum code take_order(struct log_walk *w, struct err *e)
@@ -70,7 +71,7 @@ static enum code check_head(struct log_walk *w, struct err *e)
 
 static enum code read_file(struct log_walk *w, struct err *e)
 {
-	struct buf part = {0};
+	CLEANUP(buf_free) struct buf part = {0};
 	uint64_t number = 1;
 	enum code rc = E_OK;
 
@@ -87,7 +88,6 @@ static enum code read_file(struct log_walk *w, struct err *e)
 	}
 	if (rc == E_OK)
 		rc = check_head(w, e);
-	buf_free(&part);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", w->file.path);
 }
 

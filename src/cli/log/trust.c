@@ -1,13 +1,15 @@
 /* quorate trust verify: replays a file of trust entries, offline. */
 #include "base/fs.h"
 #include "base/text_file.h"
+#include "cli/cleanup.h"
 #include "cli/session/audit.h"
 #include "json/json.h"
 
 /* The last act on each subject, if it is trusted still. */
 static json_t *standing(const json_t *acts)
 {
-	json_t *last = json_object(), *out = json_array(), *row;
+	json_auto_t *last = json_object();
+	json_t *out = json_array(), *row;
 	size_t i;
 
 	json_array_foreach(acts, i, row)
@@ -23,7 +25,6 @@ static json_t *standing(const json_t *acts)
 	for (void *at = json_object_iter(last); at != NULL;
 	     at = json_object_iter_next(last, at))
 		json_array_append(out, json_object_iter_value(at));
-	json_decref(last);
 	return out;
 }
 
@@ -38,7 +39,8 @@ struct vouched {
 static enum code replay(struct ca_replay *r, const json_t *entries,
     struct vouched *by, struct err *e)
 {
-	json_t *under = json_array(), *later = json_array(), *row;
+	json_auto_t *under = json_array(), *later = json_array();
+	json_t *row;
 	const struct ca_view *v;
 	enum code rc;
 	size_t i;
@@ -59,8 +61,6 @@ static enum code replay(struct ca_replay *r, const json_t *entries,
 	}
 	if (rc == E_OK)
 		rc = json_trust_take(r, later, e);
-	json_decref(under);
-	json_decref(later);
 	return rc == E_STALE ? E_DENIED : rc;
 }
 
@@ -69,11 +69,10 @@ static enum code read_entries(
     const char *file, struct ca_replay *r, struct vouched *by, struct err *e)
 {
 	const json_t *head;
-	struct buf text;
-	json_t *o = NULL;
+	CLEANUP(buf_free) struct buf text = {0};
+	json_auto_t *o = NULL;
 	enum code rc;
 
-	buf_init(&text);
 	rc = text_file_read(file, CLIENT_BODY_MAX, &text, e);
 	if (rc == E_OK) {
 		o = json_loadb((const char *)text.p, text.len, 0, NULL);
@@ -85,8 +84,6 @@ static enum code read_entries(
 		rc = replay(r, json_object_get(o, "entries"), by, e);
 	if (rc == E_OK && ca_applied(ca_replay_state(r)) == 0)
 		rc = err_set(e, E_INVAL, "it holds no trust entries");
-	json_decref(o);
-	buf_free(&text);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", file);
 }
 
@@ -111,14 +108,13 @@ static void tell_vouched(
 static enum code write_kind(const struct ca_view *v, enum note_kind kind,
     const char *file, struct err *e)
 {
-	struct buf keys = {0};
+	CLEANUP(buf_free) struct buf keys = {0};
 	enum code rc;
 
 	if (file == NULL)
 		return E_OK;
 	if ((rc = pki_note_keys(&keys, v, kind, e)) == E_OK)
 		rc = fs_write(file, buf_span(&keys), 0644, e);
-	buf_free(&keys);
 	return rc;
 }
 
@@ -128,7 +124,7 @@ static enum code write_keys(
 {
 	const char *at = cli_value(a, "--at");
 	struct ca_trust_entry t = {0};
-	struct ca_replay *then = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *then = NULL;
 	uint64_t index = UINT64_MAX;
 	const struct ca_view *v;
 	enum code rc = at == NULL ? E_OK : cli_number(at, &index, e);
@@ -146,15 +142,14 @@ static enum code write_keys(
 	if (rc == E_OK)
 		rc = write_kind(
 		    v, NOTE_COSIGNER, cli_value(a, "--cosigners"), e);
-	ca_replay_close(then);
 	return rc;
 }
 
 static enum code run_verify(struct cli_args *a, struct err *e)
 {
-	json_t *acts = NULL, *rows = NULL;
+	json_auto_t *acts = NULL, *rows = NULL;
 	struct vouched by = {0};
-	struct ca_replay *r = NULL;
+	CLEANUP(ca_replay_closep) struct ca_replay *r = NULL;
 	const struct ca_view *v;
 	const char *root;
 	enum code rc = cli_form(a, false, e);
@@ -178,9 +173,6 @@ static enum code run_verify(struct cli_args *a, struct err *e)
 		rc = output_list(a, rows, audit_columns, "", e);
 		tell_vouched(a->err, &by, v->trust_index, a->operands[0]);
 	}
-	json_decref(acts);
-	json_decref(rows);
-	ca_replay_close(r);
 	return rc;
 }
 

@@ -70,7 +70,7 @@ static const char *secret_of(const json_t *set)
 static void read_secret(const struct kube_node *k, struct buf *out)
 {
 	const char *file = strrchr(k->config.seal_key_file, '/');
-	json_t *set = NULL, *secret = NULL;
+	json_auto_t *set = NULL, *secret = NULL;
 	struct err ignored = {0};
 
 	if (file != NULL &&
@@ -81,8 +81,6 @@ static void read_secret(const struct kube_node *k, struct buf *out)
 		&ignored) == E_OK)
 		(void)!json_base64_take(
 		    json_object_get(secret, "data"), file + 1, out, NULL);
-	json_decref(secret);
-	json_decref(set);
 }
 
 enum code heir_present_key(const struct heir_place *p,

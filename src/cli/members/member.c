@@ -118,13 +118,12 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 /* The node that leads, as somebody with a quorum sees it; 0: nobody. */
 static uint64_t leader_now(struct session *s)
 {
-	json_t *o;
+	json_auto_t *o = NULL;
 	uint64_t id = 0;
 
 	if (client_get_json(s->client, "/v1/status", &o, NULL) == E_OK &&
 	    json_is_true(json_object_get(o, "quorum")))
 		id = output_number(o, "leader");
-	json_decref(o);
 	return id;
 }
 
@@ -134,14 +133,11 @@ static enum code post_transfer(struct session *s, uint64_t to, struct err *e)
 	struct client_request r = {.method = "POST",
 	    .path = "/v1/transfer",
 	    .type = "application/json"};
-	struct client_answer answer = {0};
-	enum code rc;
+	CLEANUP(client_answer_free) struct client_answer answer = {0};
 
 	snprintf(body, sizeof(body), "{\"to\": %llu}", (unsigned long long)to);
 	r.body = span_str(body);
-	rc = client_call(s->client, &r, &answer, e);
-	client_answer_free(&answer);
-	return rc;
+	return client_call(s->client, &r, &answer, e);
 }
 
 static enum code transfer(

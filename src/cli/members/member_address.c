@@ -16,6 +16,7 @@
 #include "cli/change/address.h"
 #include "cli/change/order.h"
 #include "cli/change/order_optional.h"
+#include "cli/cleanup.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "datadir/address.h"
@@ -78,7 +79,7 @@ static enum code take_options(
 static enum code read_service(struct kube_node *k, struct err *e)
 {
 	const char *name = k->config.kubernetes_load_balancer, *at;
-	json_t *service;
+	json_auto_t *service = NULL;
 	enum code rc = kubectl_get(&k->kubectl, "service", name, &service, e);
 
 	if (rc != E_OK)
@@ -91,7 +92,6 @@ static enum code read_service(struct kube_node *k, struct err *e)
 		    name);
 	else
 		rc = config_set(&k->config, "advertise", at, e);
-	json_decref(service);
 	return rc;
 }
 
@@ -229,8 +229,8 @@ static enum code sign_and_submit(struct cli_args *a, struct session *s,
     const struct ca_view *v, struct err *e)
 {
 	uint32_t wanted = ca_signatures_for(&v->policy, s->change->commands, 1);
-	struct wire_memory *mem = NULL;
-	struct buf msg = {0};
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
+	CLEANUP(buf_free) struct buf msg = {0};
 	struct ca_envelope env;
 	enum code rc = pki_envelope_sign(&msg, s->key,
 	    buf_span(&s->trust_domain), ca_address_base(v),
@@ -245,8 +245,6 @@ static enum code sign_and_submit(struct cli_args *a, struct session *s,
 	else if (rc == E_OK &&
 		 (rc = address_confirm(a, s, ca_address_in(&env), e)) == E_OK)
 		order_optional_keep(s, buf_span(&msg));
-	wire_free(mem);
-	buf_free(&msg);
 	return rc;
 }
 

@@ -41,12 +41,11 @@ static bool has_left(struct session *s, struct member_removed *m)
 	bool done = false;
 
 	for (size_t i = 0; i < client_servers(s->client) && !done; i++) {
-		json_t *o;
+		json_auto_t *o = NULL;
 
 		done = client_get_json_at(
 			   s->client, i, "/v1/status", &o, NULL) == E_OK &&
 		       take_status(m, o);
-		json_decref(o);
 	}
 	return m->left;
 }

@@ -12,6 +12,7 @@
 #include "cli/change/change.h"
 #include "cli/change/order.h"
 #include "cli/change/restoring.h"
+#include "cli/cleanup.h"
 #include "cli/members/heir_request.h"
 #include "cli/session/local.h"
 #include "cli/session/view.h"
@@ -215,9 +216,9 @@ static enum code sign_and_send(struct restore *r, struct err *e)
 	const struct ca_admin *c = s->change->commands;
 	uint64_t expires_ms = clock_unix_ms() + ORDER_LIFE_MS, index = 0;
 	uint32_t wanted = ca_signatures_for(&r->v->policy, c, 1);
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	uint8_t chain[SHA256_LEN];
-	struct buf msg = {0};
+	CLEANUP(buf_free) struct buf msg = {0};
 	struct ca_envelope env;
 	enum code rc;
 
@@ -233,8 +234,6 @@ static enum code sign_and_send(struct restore *r, struct err *e)
 		rc = wire_envelope_decode(buf_span(&msg), &env, &mem, e);
 	if (rc == E_OK)
 		rc = restoring_send(s, &env, buf_span(&msg), &index, e);
-	wire_free(mem);
-	buf_free(&msg);
 	return rc == E_OK ? print_restored(r, index, e) : rc;
 }
 

@@ -161,7 +161,7 @@ static void tell_blocking(
 
 static enum code print_next(FILE *f, const struct report *r, struct err *e)
 {
-	struct buf why = {0};
+	CLEANUP(buf_free) struct buf why = {0};
 	enum code rc;
 
 	if (r->next == 0) {
@@ -192,7 +192,6 @@ static enum code print_next(FILE *f, const struct report *r, struct err *e)
 		output_lines(f, (const char *)why.p);
 		fputc('\n', f);
 	}
-	buf_free(&why);
 	return rc;
 }
 
@@ -222,7 +221,7 @@ static enum code run_status(struct cli_args *a, struct err *e)
  * block at once, and also works where the node that was asked runs 1.0. */
 static enum code check_members(struct session *s, uint32_t level, struct err *e)
 {
-	struct buf why = {0};
+	CLEANUP(buf_free) struct buf why = {0};
 	struct report r;
 	enum code rc = report_make(&r, s, level, e);
 
@@ -233,7 +232,6 @@ static enum code check_members(struct session *s, uint32_t level, struct err *e)
 		rc = err_set(e, E_CONFLICT,
 		    "feature level %u was not activated (see `" LOOK "`): %s",
 		    r.next, (const char *)why.p);
-	buf_free(&why);
 	return rc;
 }
 

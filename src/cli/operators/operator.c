@@ -9,6 +9,7 @@
 #include "cli/change/change.h"
 #include "cli/change/acknowledge.h"
 #include "cli/change/left.h"
+#include "cli/cleanup.h"
 #include "cli/domain/directory.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
@@ -36,7 +37,7 @@ static void add_sum(json_t *operator)
 {
 	char hex[2 * SHA256_LEN + 1] = "";
 	uint8_t sum[SHA256_LEN];
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 
 	if (base64_decode(&spki, span_str(output_string(operator, "spki")),
 		BASE64_STD, NULL) == E_OK) {
@@ -44,7 +45,6 @@ static void add_sum(json_t *operator)
 		hex_encode(hex, sum, sizeof(sum));
 	}
 	json_object_set_new(operator, "sha256", json_string(hex));
-	buf_free(&spki);
 }
 
 static enum code run_list(struct cli_args *a, struct err *e)
@@ -121,8 +121,8 @@ static enum code take_place(
 static enum code take_folder(const struct session *s, const char *dir,
     EVP_PKEY *named, struct buf *spki, struct err *e)
 {
-	struct buf td = {0}, want = {0};
-	EVP_PKEY *key = NULL;
+	CLEANUP(buf_free) struct buf td = {0}, want = {0};
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	enum code rc = datadir_get(dir, "trust-domain", &td, e);
 
 	while (td.len > 0 && td.p[td.len - 1] == '\n')
@@ -141,9 +141,6 @@ static enum code take_folder(const struct session *s, const char *dir,
 		rc = err_set(e, E_EXISTS,
 		    "its key is not the one given with --operator-key: choose "
 		    "another directory");
-	EVP_PKEY_free(key);
-	buf_free(&want);
-	buf_free(&td);
 	return rc;
 }
 
@@ -152,7 +149,7 @@ static enum code take_folder(const struct session *s, const char *dir,
 static enum code give_trust(
     const struct session *s, const char *dir, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	char path[PATH_MAX];
 	enum code rc = fs_join(path, sizeof(path), s->dir, SESSION_TRUST, e);
 
@@ -160,7 +157,6 @@ static enum code give_trust(
 		rc = fs_read(path, CLIENT_BODY_MAX, &text, e);
 	if (rc == E_OK)
 		rc = datadir_put(dir, SESSION_TRUST, buf_span(&text), 0644, e);
-	buf_free(&text);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -175,28 +171,24 @@ static enum code make_folder(const struct session *s, const char *dir,
 	    .trust_domain = buf_span(&s->trust_domain),
 	    .root_pem = buf_span(&s->root_pem),
 	    .now_s = clock_unix_ms() / 1000};
-	struct buf servers;
+	CLEANUP(buf_free) struct buf servers = {0};
 	enum code rc = fs_mkdirs(dir, 0700, e);
 
 	if (rc == E_OK && chmod(dir, 0700) != 0)
 		rc = err_set(e, E_IO, "cannot set the mode of %s", dir);
 	if (rc != E_OK)
 		return rc;
-	buf_init(&servers);
 	for (size_t i = 0; i < s->servers_n; i++)
 		buf_printf(&servers, "%s\n", s->servers[i]);
 	o.servers = buf_span(&servers);
 	rc = buf_check(&servers, e);
-	if (rc == E_OK)
-		rc = operator_folder_make(dir, &o, spki, e);
-	buf_free(&servers);
-	return rc;
+	return rc == E_OK ? operator_folder_make(dir, &o, spki, e) : rc;
 }
 
 /* Whose key is that already?  NULL: nobody's. */
 static const char *owner_of(json_t *view, struct span spki)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	const char *name = NULL;
 	const json_t *row;
 
@@ -205,7 +197,6 @@ static const char *owner_of(json_t *view, struct span spki)
 		    view_live(view, "operators"), "spki", (const char *)text.p);
 		name = row != NULL ? output_string(row, "name") : NULL;
 	}
-	buf_free(&text);
 	return name;
 }
 
@@ -280,7 +271,7 @@ static enum code run_add(struct cli_args *a, struct err *e)
 	json_t *head;
 	struct ca_operator op = {.name = span_str(a->operands[0])};
 	struct session *s;
-	struct buf spki;
+	CLEANUP(buf_free) struct buf spki = {0};
 	uint64_t index = 0;
 	enum code rc;
 
@@ -296,7 +287,6 @@ static enum code run_add(struct cli_args *a, struct err *e)
 	/* No single node chooses what the root key signs on. */
 	if (by_root && (rc = session_confirm(s, &head, e)) != E_OK)
 		return rc;
-	buf_init(&spki);
 	if (dir != NULL) {
 		rc = add_new(a, s, dir, &op, &spki, &index, e);
 	} else if ((rc = input_public_key(a, "--pubkey", file, &spki, e)) ==
@@ -304,7 +294,6 @@ static enum code run_add(struct cli_args *a, struct err *e)
 		op.spki = buf_span(&spki);
 		rc = submit(a, s, &op, &index, e);
 	}
-	buf_free(&spki);
 	if (rc == E_OK && by_root)
 		acknowledge_own(a, index);
 	return rc;
@@ -332,7 +321,7 @@ static enum code root_key_stays(const struct cli_args *a, struct session *s,
     json_t *view, const struct ca_operator *gone, struct err *e)
 {
 	json_t *live = view_live(view, "operators"), *row;
-	struct buf key, own;
+	CLEANUP(buf_free) struct buf key = {0}, own = {0};
 	size_t i, admins = 0;
 	bool stays;
 
@@ -340,13 +329,9 @@ static enum code root_key_stays(const struct cli_args *a, struct session *s,
 	{
 		admins += (roles_from(row) & CA_ROLE_ADMIN) != 0;
 	}
-	buf_init(&key);
-	buf_init(&own);
 	stays = datadir_get_private(s->dir, "root.key", &key, NULL) == E_OK &&
 		pki_key_spki(&own, s->key, NULL) == E_OK &&
 		!span_eq(buf_span(&own), gone->spki);
-	buf_free(&key);
-	buf_free(&own);
 	if (stays || root_key_is_apart(a, s) || cli_flag(a, "--force") ||
 	    admins < 2 || (gone->roles & CA_ROLE_ADMIN) == 0)
 		return E_OK;
@@ -365,7 +350,7 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	    .name = span_str(a->operands[0]), .removed = true};
 	struct session *s;
 	json_t *view, *row;
-	struct buf spki;
+	CLEANUP(buf_free) struct buf spki = {0};
 	uint64_t index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
@@ -374,17 +359,13 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	if ((rc = view_need(view, "operators", a->operands[0], &row, e)) !=
 	    E_OK)
 		return rc;
-	buf_init(&spki);
 	rc = base64_decode(
 	    &spki, span_str(output_string(row, "spki")), BASE64_STD, e);
 	op.spki = buf_span(&spki);
 	op.roles = roles_from(row);
 	if (rc == E_OK)
 		rc = root_key_stays(a, s, view, &op, e);
-	if (rc == E_OK)
-		rc = submit(a, s, &op, &index, e);
-	buf_free(&spki);
-	return rc;
+	return rc == E_OK ? submit(a, s, &op, &index, e) : rc;
 }
 
 const struct cli_command cli_operator[] = {

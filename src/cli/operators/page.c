@@ -37,21 +37,17 @@ static bool start_browser(const char *file)
 static bool show(const struct session *s, const char *link)
 {
 	char path[PATH_MAX];
-	struct buf page;
-	bool ok;
+	CLEANUP(buf_free) struct buf page = {0};
 
 	if (getenv("DISPLAY") == NULL && getenv("WAYLAND_DISPLAY") == NULL)
 		return false;
-	buf_init(&page);
 	buf_printf(&page,
 	    "<!doctype html><meta http-equiv=\"refresh\" "
 	    "content=\"0; url=%s\"><title>quorate</title>\n",
 	    link);
-	ok = fs_join(path, sizeof(path), s->dir, "page.html", NULL) == E_OK &&
-	     fs_write(path, buf_span(&page), 0600, NULL) == E_OK &&
-	     start_browser(path);
-	buf_free(&page);
-	return ok;
+	return fs_join(path, sizeof(path), s->dir, "page.html", NULL) == E_OK &&
+	       fs_write(path, buf_span(&page), 0600, NULL) == E_OK &&
+	       start_browser(path);
 }
 
 static enum code run(struct cli_args *a, struct err *e)
@@ -62,7 +58,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	    .body = span_str("{}")};
 	char server[300], link[500];
 	struct session *s;
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc == E_OK)
@@ -85,7 +81,6 @@ static enum code run(struct cli_args *a, struct err *e)
 				  : "Open the link in a browser.",
 		    (unsigned long long)output_number(o, "ends_in_s"), s->dir);
 	}
-	json_decref(o);
 	return rc;
 }
 

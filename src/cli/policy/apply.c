@@ -2,6 +2,7 @@
 #include "cli/policy/apply.h"
 
 #include "cli/change/change.h"
+#include "cli/cleanup.h"
 #include "cli/policy/changes.h"
 #include "cli/policy/dry_run.h"
 #include "cli/policy/plan.h"
@@ -72,6 +73,7 @@ enum code apply_settings(
 {
 	struct declared d = {.path = path, .prune = cli_flag(a, "--prune")};
 	struct policy_plan p = {0};
+	CLEANUP(ca_view_unrefp)
 	struct ca_view *now = NULL; /* the commands outlast the session's */
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
@@ -96,6 +98,5 @@ enum code apply_settings(
 					      : submit(a, &p, e);
 	policy_plan_free(&p);
 	declared_free(&d);
-	ca_view_unref(now);
 	return rc;
 }

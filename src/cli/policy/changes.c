@@ -71,8 +71,7 @@ static bool add_field(json_t *lines, const char *of, const char *key,
 	int per_s = unit == NULL               ? 0
 		    : strcmp(unit, "_ms") == 0 ? 1000
 					       : strcmp(unit, "_s") == 0;
-	struct buf line = {0};
-	bool ok;
+	CLEANUP(buf_free) struct buf line = {0};
 
 	buf_printf(&line, "%s: ", of);
 	for (; *key != '\0' && (per_s == 0 || key != unit); key++)
@@ -85,10 +84,8 @@ static bool add_field(json_t *lines, const char *of, const char *key,
 	}
 	add_values(&line, is, per_s);
 	buf_add_str(&line, note_of(unit, is));
-	ok = !line.failed &&
-	     json_array_append_new(lines, json_span(buf_span(&line))) == 0;
-	buf_free(&line);
-	return ok;
+	return !line.failed &&
+	       json_array_append_new(lines, json_span(buf_span(&line))) == 0;
 }
 
 static bool add_object(
@@ -134,14 +131,14 @@ static json_t *by_name(json_t *view, const char *list)
 
 static json_t *indexed(const struct ca_view *v)
 {
-	json_t *view = json_view(v), *all = NULL;
+	json_auto_t *view = json_view(v);
+	json_t *all = NULL;
 
 	if (!json_failed(view))
 		all = json_pack("{s:O, s:o, s:o}", "Policy",
 		    json_object_get(view, "policy"), "Cluster",
 		    by_name(view, "clusters"), "Profile",
 		    by_name(view, "profiles"));
-	json_decref(view);
 	return all;
 }
 

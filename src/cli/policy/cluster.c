@@ -179,7 +179,7 @@ static enum code take_jwks(const struct cli_args *a, struct ca_cluster *c,
     struct jwks **j, struct err *e)
 {
 	const char *file = cli_value(a, "--jwks");
-	struct buf text;
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc;
 
 	if (file == NULL) {
@@ -187,12 +187,9 @@ static enum code take_jwks(const struct cli_args *a, struct ca_cluster *c,
 		return E_OK;
 	}
 	c->keys_by_node = false;
-	buf_init(&text);
 	rc = text_file_read(file, SESSION_FILE_MAX, &text, e);
-	if (rc != E_OK) {
-		buf_free(&text);
+	if (rc != E_OK)
 		return rc;
-	}
 	rc = jwks_parse(buf_span(&text), j, e);
 	/* A key that was pasted wrongly may be the one in use. */
 	if (rc == E_OK && (*j)->skipped.code == E_INVAL)
@@ -203,7 +200,6 @@ static enum code take_jwks(const struct cli_args *a, struct ca_cluster *c,
 		memcpy(c->keys, (*j)->keys, sizeof(c->keys));
 		c->keys_n = (*j)->n;
 	}
-	buf_free(&text);
 	return rc;
 }
 

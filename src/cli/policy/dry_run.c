@@ -98,7 +98,7 @@ static enum code find_cert(struct session *s, const char *from, uint64_t at,
 	enum code rc;
 
 	do {
-		json_t *o = NULL;
+		json_auto_t *o = NULL;
 		char path[160];
 
 		snprintf(path, sizeof(path),
@@ -111,7 +111,6 @@ static enum code find_cert(struct session *s, const char *from, uint64_t at,
 		*index = output_number(
 		    json_array_get(json_object_get(o, "certs"), 0), "index");
 		at = output_number(o, "next");
-		json_decref(o);
 	} while (rc == E_OK && *index == 0 && at != 0);
 	return rc;
 }
@@ -127,7 +126,7 @@ static enum code read_week(struct trial *t, struct session *s, struct err *e)
 	for (t->after = first - 1; rc == E_OK && t->after < last;) {
 		char path[60];
 		struct client_request r = {.method = "GET", .path = path};
-		struct client_answer answer = {0};
+		CLEANUP(client_answer_free) struct client_answer answer = {0};
 
 		snprintf(path, sizeof(path), "/v1/log?after=%llu",
 		    (unsigned long long)t->after);
@@ -138,7 +137,6 @@ static enum code read_week(struct trial *t, struct session *s, struct err *e)
 			    "yet; try again");
 		if (rc == E_OK)
 			rc = take_page(t, buf_span(&answer.body), e);
-		client_answer_free(&answer);
 	}
 	return rc;
 }

@@ -123,7 +123,7 @@ static enum code add_profile(
 static enum code run(struct cli_args *a, struct err *e)
 {
 	const struct ca_view *v;
-	struct buf out = {0};
+	CLEANUP(buf_free) struct buf out = {0};
 	struct session *s;
 	json_t *view;
 	size_t len;
@@ -153,7 +153,6 @@ static enum code run(struct cli_args *a, struct err *e)
 		    a, e, "{s:o}", "yaml", json_span(buf_span(&out)));
 	else if (rc == E_OK)
 		fprintf(a->out, "%.*s\n", SPAN_ARG(out));
-	buf_free(&out);
 	return rc;
 }
 

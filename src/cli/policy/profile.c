@@ -252,7 +252,7 @@ static enum code begin(
 static void tell(
     struct buf *what, struct buf *lines, const struct ca_profile *p)
 {
-	struct buf all = {0};
+	CLEANUP(buf_free) struct buf all = {0};
 
 	if (p->removed) {
 		buf_add_str(what, "is removed");
@@ -272,7 +272,6 @@ static void tell(
 
 		buf_printf(lines, " %.*s\n", SPAN_ARG(part));
 	}
-	buf_free(&all);
 	if (p->accounts_n + p->clients_n == 0)
 		buf_printf(lines,
 		    "No client is admitted yet. Add one: quorate profile admit "
@@ -293,7 +292,7 @@ static enum code submit(struct cli_args *a, struct err *e)
 {
 	struct session *s = a->session;
 	const struct ca_profile *p = &s->change->commands[0].u.set_profile;
-	struct buf what = {0}, lines = {0};
+	CLEANUP(buf_free) struct buf what = {0}, lines = {0};
 	uint64_t index = 0;
 	enum code rc;
 
@@ -309,8 +308,6 @@ static enum code submit(struct cli_args *a, struct err *e)
 		fprintf(a->out, "Profile %s %.*s%s%s\n%.*s", a->operands[0],
 		    SPAN_ARG(what), LOGGED_AT(a, index),
 		    lines.len > 0 ? ":" : ".", SPAN_ARG(lines));
-	buf_free(&what);
-	buf_free(&lines);
 	return rc;
 }
 
@@ -384,14 +381,12 @@ static bool drop_client(struct ca_profile *p, const char *name)
 enum code profile_cert_check(
     const char *path, uint8_t check[SHA256_LEN], struct err *e)
 {
-	struct buf der = {0}, key = {0};
+	CLEANUP(buf_free) struct buf der = {0}, key = {0};
 	enum code rc = input_leaf(path, &der, e);
 
 	if (rc == E_OK && (rc = pki_cert_spki(&key, buf_span(&der), e)) != E_OK)
 		err_wrap(e, rc, "%s", path);
 	sha256_of(check, buf_span(&key));
-	buf_free(&der);
-	buf_free(&key);
 	return rc;
 }
 
@@ -400,7 +395,7 @@ static enum code check_of_new_secret(
     const char *path, uint8_t check[SHA256_LEN], struct err *e)
 {
 	uint8_t random[SECRET_LEN];
-	struct buf text = {0};
+	CLEANUP(pki_wipe) struct buf text = {0};
 	enum code rc;
 
 	randombytes_buf(random, sizeof(random));
@@ -409,7 +404,6 @@ static enum code check_of_new_secret(
 	sha256_of(check, buf_span(&text));
 	if ((rc = buf_check(&text, e)) == E_OK)
 		rc = fs_create(path, buf_span(&text), 0600, e);
-	pki_wipe(&text);
 	return rc;
 }
 
@@ -419,7 +413,7 @@ static enum code check_of_new_binding(
 {
 	uint8_t random[SECRET_LEN], key[SHA256_LEN];
 	char kid[2 * SECRET_LEN + 1];
-	struct buf text = {0};
+	CLEANUP(pki_wipe) struct buf text = {0};
 	enum code rc;
 
 	randombytes_buf(random, sizeof(random));
@@ -435,7 +429,6 @@ static enum code check_of_new_binding(
 	buf_add_str(&text, "\n");
 	if ((rc = buf_check(&text, e)) == E_OK)
 		rc = fs_create(path, buf_span(&text), 0600, e);
-	pki_wipe(&text);
 	return rc;
 }
 
@@ -454,14 +447,13 @@ static const struct way {
 static bool note_id(
     const struct cli_args *a, const struct way *way, uint8_t id[SHA256_LEN])
 {
-	struct buf all = {0};
+	CLEANUP(pki_wipe) struct buf all = {0};
 	bool ok = fs_read(cli_value(a, way->option), SESSION_FILE_MAX, &all,
 		      NULL) == E_OK;
 
 	buf_printf(&all, "\n%s %s", a->operands[0], a->operands[1]);
 	ok = ok && !all.failed;
 	sha256_of(id, buf_span(&all));
-	pki_wipe(&all);
 	return ok;
 }
 
@@ -477,7 +469,7 @@ static enum code check_of_waiting(const struct cli_args *a,
     const struct way *way, uint8_t *check, struct err *e)
 {
 	uint8_t id[SHA256_LEN];
-	struct buf note = {0};
+	CLEANUP(buf_free) struct buf note = {0};
 	uint64_t index;
 	bool waits =
 	    note_id(a, way, id) && order_note_get(a->session, id, &note) &&
@@ -487,7 +479,6 @@ static enum code check_of_waiting(const struct cli_args *a,
 
 	if (waits)
 		memcpy(check, note.p, note.len);
-	buf_free(&note);
 	return waits ? E_OK
 		     : err_wrap(e, E_EXISTS, "give %s a new file", way->option);
 }

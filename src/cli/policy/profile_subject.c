@@ -46,7 +46,7 @@ enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
 {
 	const struct ca_issuer *shared =
 	    ca_shared_newest(v, clock_unix_ms() / 1000);
-	struct buf warnings = {0};
+	CLEANUP(buf_free) struct buf warnings = {0};
 	struct pki_path path;
 	enum code rc;
 
@@ -54,7 +54,6 @@ enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
 	rc = pki_fit_profile(&path, v->trust_domain, p, &warnings, e);
 	if (rc == E_OK)
 		output_warnings(a->err, buf_span(&warnings));
-	buf_free(&warnings);
 	/* What the log refuses anyway, it refuses with a better reason. */
 	if (rc != E_OK || shared == NULL || !ca_profile_is_long(p) ||
 	    p->identities_n > 0 || p->usages == CA_USAGE_CA)

@@ -154,7 +154,7 @@ enum code alone_run(struct cli_args *a, struct err *e)
 {
 	struct disk_call c = {.operation = "describe"};
 	struct lost l = {0};
-	json_t *found = NULL;
+	json_auto_t *found = NULL;
 	enum code rc = lost_open(&l, a, e);
 
 	if (rc == E_OK)
@@ -164,6 +164,5 @@ enum code alone_run(struct cli_args *a, struct err *e)
 		rc = recovery_read(&l.recovery, l.s, l.facts, false, e);
 	if (rc == E_OK)
 		rc = go_on(&l, found = found_json(&l.recovery), e);
-	json_decref(found);
 	return lost_close(&l, rc, e);
 }

@@ -79,7 +79,7 @@ static enum code read_backup(struct restore *r, struct disk_call *c,
 {
 	struct snapshot_file file;
 	uint64_t number = 1, n = 0;
-	struct buf part = {0};
+	CLEANUP(buf_free) struct buf part = {0};
 	enum code rc = snapshot_file_begin(
 	    &file, c->in, output_string(c->args, "name"), e);
 
@@ -94,7 +94,6 @@ static enum code read_backup(struct restore *r, struct disk_call *c,
 		if (c->progress != NULL)
 			progress_show(c->progress, ++n);
 	}
-	buf_free(&part);
 	return rc;
 }
 
@@ -199,7 +198,7 @@ static enum code copy_journal(
 static enum code hash_entry(const char *dir, struct disk_call *c, struct err *e)
 {
 	uint8_t sum[SHA256_LEN];
-	struct buf raw = {0};
+	CLEANUP(buf_free) struct buf raw = {0};
 	enum code rc = skip_entry(dir, json_text(c->args, "trust_domain"),
 	    output_number(c->args, "index"), &raw, e);
 
@@ -208,7 +207,6 @@ static enum code hash_entry(const char *dir, struct disk_call *c, struct err *e)
 		c->reply = json_object();
 		json_set(c->reply, "sha256", json_hex(sum, sizeof(sum)));
 	}
-	buf_free(&raw);
 	return rc;
 }
 
@@ -216,7 +214,7 @@ static enum code hash_entry(const char *dir, struct disk_call *c, struct err *e)
 static enum code put_skip(const char *dir, struct disk_call *c, struct err *e)
 {
 	char path[PATH_MAX];
-	struct buf input = {0}, sig = {0};
+	CLEANUP(buf_free) struct buf input = {0}, sig = {0};
 	enum code rc =
 	    json_need_base64(c->args, "input", SKIP_PART_MAX, &input, e);
 
@@ -230,8 +228,6 @@ static enum code put_skip(const char *dir, struct disk_call *c, struct err *e)
 		c->reply = json_object();
 		json_set(c->reply, "file", json_span(span_str(path)));
 	}
-	buf_free(&input);
-	buf_free(&sig);
 	return rc;
 }
 

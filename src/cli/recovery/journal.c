@@ -22,8 +22,7 @@
 /* NULL: out of memory. */
 static json_t *commands_of(const struct ca_envelope *env)
 {
-	struct buf text = {0};
-	json_t *o;
+	CLEANUP(buf_free) struct buf text = {0};
 
 	for (size_t i = 0; i < env->commands_n; i++) {
 		const struct ca_admin *c = &env->commands[i];
@@ -41,15 +40,13 @@ static json_t *commands_of(const struct ca_envelope *env)
 		buf_add_str(&text, text.len > 0 ? "; " : "");
 		target_command(&text, c);
 	}
-	o = text.failed ? NULL : json_span(buf_span(&text));
-	buf_free(&text);
-	return o;
+	return text.failed ? NULL : json_span(buf_span(&text));
 }
 
 static enum code note_revocation(
     struct submission *w, const struct ca_envelope *env, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc;
 
 	acts_text(&text, env);
@@ -58,7 +55,6 @@ static enum code note_revocation(
 		 w->revocations, json_span(buf_span(&text))) != 0 ||
 		json_array_append_new(w->commands, commands_of(env)) != 0))
 		rc = err_nomem(e);
-	buf_free(&text);
 	return rc;
 }
 
@@ -149,7 +145,7 @@ static enum code submit_crl(
 	    .type = "application/pkix-crl",
 	    .body = der};
 	const struct ca_view *v;
-	json_t *o;
+	json_auto_t *o = NULL;
 	enum code rc = session_seen(w->s, &v, e);
 
 	if (rc != E_OK || is_obsolete(v, der))
@@ -157,7 +153,6 @@ static enum code submit_crl(
 	if ((rc = client_json(w->s->client, CLIENT_ANY, &r, &o, e)) != E_OK)
 		return note_crl_fault(w, rc, e);
 	w->crls++;
-	json_decref(o);
 	return E_OK;
 }
 
@@ -165,7 +160,7 @@ static enum code submit_crls(
     struct submission *w, const char *dir, struct err *e)
 {
 	char path[PATH_MAX];
-	struct certfile file = {0};
+	CLEANUP(certfile_free) struct certfile file = {0};
 	enum code rc =
 	    fs_join(path, sizeof(path), dir, DATADIR_OFFLINE_CRLS, e);
 
@@ -174,7 +169,6 @@ static enum code submit_crls(
 		rc = note_crl_fault(w, rc, e);
 	for (size_t i = 0; rc == E_OK && i < file.n; i++)
 		rc = submit_crl(w, file.items[i].der, e);
-	certfile_free(&file);
 	return rc;
 }
 

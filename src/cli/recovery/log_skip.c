@@ -1,5 +1,6 @@
 #include "cli/recovery/log_skip.h"
 
+#include "cli/cleanup.h"
 #include "cli/recovery/volume.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
@@ -31,7 +32,7 @@ static enum code hash_entry(struct skipping *w, struct err *e)
 static enum code sign(
     const struct skipping *w, struct buf *input, struct buf *sig, struct err *e)
 {
-	EVP_PKEY *root = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *root = NULL;
 	char what[60];
 	enum code rc;
 
@@ -42,10 +43,7 @@ static enum code sign(
 	    "the instruction to skip log entry %llu",
 	    (unsigned long long)w->index);
 	rc = root_key_open_alone(w->a, w->s, what, &root, e);
-	if (rc == E_OK)
-		rc = pki_issuer_sign(sig, root, buf_span(input), e);
-	EVP_PKEY_free(root);
-	return rc;
+	return rc == E_OK ? pki_issuer_sign(sig, root, buf_span(input), e) : rc;
 }
 
 static enum code tell(const struct skipping *w, const char *path, struct err *e)
@@ -74,7 +72,7 @@ static enum code tell(const struct skipping *w, const char *path, struct err *e)
 static enum code skip(struct skipping *w, struct err *e)
 {
 	struct disk_call c = {.operation = "skip"};
-	struct buf input = {0}, sig = {0};
+	CLEANUP(buf_free) struct buf input = {0}, sig = {0};
 	enum code rc = hash_entry(w, e);
 
 	if (rc == E_OK)
@@ -88,8 +86,6 @@ static enum code skip(struct skipping *w, struct err *e)
 	if (rc == E_OK)
 		rc = tell(w, output_string(c.reply, "file"), e);
 	json_decref(c.reply);
-	buf_free(&input);
-	buf_free(&sig);
 	return rc;
 }
 

@@ -49,7 +49,7 @@ static void keep_servers(const struct session *s, struct buf *kept, char *list,
     const struct ca_view *v, const struct ca_node *stays)
 {
 	static const char gaps[] = ", \t\r\n";
-	struct buf rest = {0};
+	CLEANUP(buf_free) struct buf rest = {0};
 	bool named = false;
 	char name[300], *at;
 
@@ -68,13 +68,12 @@ static void keep_servers(const struct session *s, struct buf *kept, char *list,
 		buf_printf(kept, "%s\n", name);
 	buf_add_span(kept, buf_span(&rest));
 	kept->failed |= rest.failed;
-	buf_free(&rest);
 }
 
 static void put_servers(const struct session *s, const struct ca_view *v,
     const struct ca_node *stays)
 {
-	struct buf text = {0}, kept = {0};
+	CLEANUP(buf_free) struct buf text = {0}, kept = {0};
 	struct err why = {0};
 	enum code rc = datadir_get(s->dir, "servers", &text, &why);
 
@@ -92,8 +91,6 @@ static void put_servers(const struct session *s, const struct ca_view *v,
 		    "edit it");
 		output_error(s->err, why.text);
 	}
-	buf_free(&text);
-	buf_free(&kept);
 }
 
 void lost_follow(const struct session *s, const struct recovery *r,
@@ -181,7 +178,7 @@ static size_t remove_some(
 static enum code add_entry(
     struct ordering *o, struct span signed_msg, uint64_t time_ms, struct err *e)
 {
-	struct buf raw = {0};
+	CLEANUP(buf_free) struct buf raw = {0};
 	struct ca_trust_entry t = {.index = ++o->index};
 	enum code rc = wire_signed_entry(
 	    &raw, CA_ADMIN, time_ms, o->l->recovery.node, signed_msg, e);
@@ -195,7 +192,6 @@ static enum code add_entry(
 	if (rc == E_OK &&
 	    json_array_append_new(o->l->entries, json_entry(&t)) != 0)
 		rc = err_nomem(e);
-	buf_free(&raw);
 	return rc == E_OK ? ca_replay_view(o->trust, &o->view, e) : rc;
 }
 
@@ -203,7 +199,7 @@ static enum code sign(const struct ordering *o, const struct ca_admin *c,
     size_t n, uint64_t life_ms, struct buf *out, struct err *e)
 {
 	uint8_t nonce[CA_NONCE_LEN];
-	struct buf payload = {0}, input = {0};
+	CLEANUP(buf_free) struct buf payload = {0}, input = {0};
 	enum code rc;
 
 	recovery_nonce(&o->l->recovery, nonce);
@@ -216,8 +212,6 @@ static enum code sign(const struct ordering *o, const struct ca_admin *c,
 	if (rc == E_OK)
 		rc = pki_envelope_add(out, o->l->s->key,
 		    &(struct ca_envelope){.signed_bytes = buf_span(&input)}, e);
-	buf_free(&payload);
-	buf_free(&input);
 	return rc;
 }
 
@@ -226,7 +220,7 @@ static enum code request(const struct ordering *o, struct span signed_msg,
     uint32_t wanted, struct err *e)
 {
 	char name[ORDER_NAME_MAX];
-	struct buf block = {0};
+	CLEANUP(buf_free) struct buf block = {0};
 	enum code rc;
 
 	if (!cli_flag(o->l->a, "--yes"))
@@ -242,7 +236,6 @@ static enum code request(const struct ordering *o, struct span signed_msg,
 		    &(struct order_blocks){
 			.order = signed_msg, .recovery = buf_span(&block)},
 		    name, e);
-	buf_free(&block);
 	if (rc != E_OK)
 		return rc;
 	o->l->requested = true;
@@ -257,7 +250,7 @@ static enum code request(const struct ordering *o, struct span signed_msg,
 static enum code add_own(
     struct ordering *o, struct ca_admin *c, size_t n, struct err *e)
 {
-	struct buf msg = {0};
+	CLEANUP(buf_free) struct buf msg = {0};
 	uint32_t wanted;
 	enum code rc;
 
@@ -270,7 +263,6 @@ static enum code add_own(
 	else if (rc == E_OK)
 		rc = add_entry(
 		    o, buf_span(&msg), volume_now_ms(&o->l->volume), e);
-	buf_free(&msg);
 	return rc;
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/cleanup.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
 
@@ -88,7 +89,7 @@ static enum code check_possible(const struct lost *l, struct err *e)
 static enum code sign_crl(const struct lost *l, const struct span *certs,
     size_t n, struct buf *crl, struct err *e)
 {
-	EVP_PKEY *key = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	enum code rc = root_key_open_alone(l->a, l->s,
 	    "the revocation of the removed nodes' issuers", &key, e);
 
@@ -97,7 +98,6 @@ static enum code sign_crl(const struct lost *l, const struct span *certs,
 	if (rc == E_OK)
 		rc = root_crl_after_loss(key, l->recovery.view, certs, n,
 		    lost_now_ms(l) / 1000, crl, e);
-	EVP_PKEY_free(key);
 	return rc;
 }
 
@@ -106,7 +106,7 @@ static enum code order_revoking(
 {
 	const struct ca_view *v = l->recovery.view;
 	struct span certs[CA_BATCH_MAX];
-	struct buf crl = {0};
+	CLEANUP(buf_free) struct buf crl = {0};
 	size_t n;
 	struct ca_admin *c = revocations(l, &n);
 	enum code rc;
@@ -120,7 +120,6 @@ static enum code order_revoking(
 		c[i].u.revoke_issuer.root_crl = buf_span(&crl);
 	if (rc == E_OK)
 		rc = lost_order(l, stays, c, n, e);
-	buf_free(&crl);
 	free(c);
 	return rc;
 }

@@ -324,7 +324,7 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 {
 	const struct ca_view *v = l->recovery.view;
 	json_t *steps = json_array();
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	char words[32];
 
 	buf_add_str(&text, "Wait until the node is ready");
@@ -353,7 +353,6 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 	    "Give the other operators the file \"servers\" from your operator "
 	    "directory, and save a new backup: quorate snapshot save FILE");
 	add_step(steps, &text);
-	buf_free(&text);
 	return steps;
 }
 

@@ -64,7 +64,7 @@ static json_t *make_spec(json_t *node, const char *claim, bool makes_keys)
 	json_t *spec = json_copy(node);
 	json_t *volumes =
 	    needed_of(json_object_get(node, "volumes"), makes_keys);
-	json_t *changes;
+	json_auto_t *changes = NULL;
 
 	json_array_append_new(
 	    volumes, json_pack("{s:s, s:{s:s}}", "name", "data",
@@ -80,7 +80,6 @@ static json_t *make_spec(json_t *node, const char *claim, bool makes_keys)
 		json_decref(spec);
 		spec = NULL;
 	}
-	json_decref(changes);
 	return spec;
 }
 
@@ -107,7 +106,7 @@ static json_t *make_pod(const struct kube_node *k, const json_t *set,
 static enum code too_long(
     const struct kube_node *k, const char *pod, const char *what, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 
 	mesh_command(&text,
 	    "kubectl --context %q --namespace %q describe pod %q",
@@ -116,7 +115,6 @@ static enum code too_long(
 	    "pod %s has not %s after %d s; see %.*s", pod, what,
 	    PATIENCE_MS / 1000, (int)text.len,
 	    text.len > 0 ? (const char *)text.p : "");
-	buf_free(&text);
 	return E_UNAVAILABLE;
 }
 
@@ -201,7 +199,7 @@ static enum code scale(const struct kube_node *k, bool up, struct err *e)
 {
 	char patch[128];
 	struct err why = {0};
-	json_t *set;
+	json_auto_t *set = NULL;
 	enum code rc;
 
 	(void)snprintf(patch, sizeof(patch),
@@ -214,7 +212,6 @@ static enum code scale(const struct kube_node *k, bool up, struct err *e)
 		return rc;
 	if (has_replicas(set) == up)
 		rc = E_OK;
-	json_decref(set);
 	return rc;
 }
 
@@ -241,12 +238,12 @@ static enum code start(const struct kube_node *k, const json_t *set,
     bool makes_keys, FILE *err, bool *restarts, struct err *e)
 {
 	char name[NAME_MAX_LEN];
-	json_t *claim, *pod;
+	json_auto_t *claim = NULL;
+	json_t *pod;
 	enum code rc;
 
 	(void)snprintf(name, sizeof(name), "data-%s-0", k->release);
 	rc = kubectl_get(&k->kubectl, "persistentvolumeclaim", name, &claim, e);
-	json_decref(claim);
 	if (rc != E_OK || (rc = remove_pod(k, e)) != E_OK)
 		return rc;
 	if ((pod = make_pod(k, set, name, makes_keys)) == NULL)
@@ -273,15 +270,12 @@ static bool is_stopped_by_us(const json_t *set)
 enum code recovery_pod_start(const struct kube_node *k, bool makes_keys,
     FILE *err, bool *restarts, struct err *e)
 {
-	json_t *set;
+	json_auto_t *set = NULL;
 	enum code rc =
 	    kubectl_get(&k->kubectl, "statefulset", k->release, &set, e);
 
 	*restarts = is_stopped_by_us(set);
-	if (rc == E_OK)
-		rc = start(k, set, makes_keys, err, restarts, e);
-	json_decref(set);
-	return rc;
+	return rc == E_OK ? start(k, set, makes_keys, err, restarts, e) : rc;
 }
 
 enum code recovery_pod_exec(const struct kube_node *k,
@@ -326,12 +320,11 @@ enum code recovery_pod_end(
 enum code recovery_pod_resume(
     const struct kube_node *k, FILE *err, struct err *e)
 {
-	json_t *set;
+	json_auto_t *set = NULL;
 	enum code rc =
 	    kubectl_get(&k->kubectl, "statefulset", k->release, &set, e);
 
 	if (rc == E_OK && is_stopped_by_us(set))
 		rc = recovery_pod_end(k, err, true, e);
-	json_decref(set);
 	return rc;
 }

@@ -87,12 +87,11 @@ static enum code configure_in_cluster(
 static enum code configure(struct restoring *w, json_t *args, struct err *e)
 {
 	uint8_t root[SHA256_LEN];
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc = pki_pem_first(
 	    buf_span(&w->lost.s->root_pem), "CERTIFICATE", &der, e);
 
 	sha256_of(root, buf_span(&der));
-	buf_free(&der);
 	json_set(args, "root_sha256", json_hex(root, sizeof(root)));
 	json_set(args, "name", json_span(span_str(w->lost.a->operands[0])));
 	if (rc != E_OK)
@@ -107,7 +106,7 @@ static enum code configure(struct restoring *w, json_t *args, struct err *e)
 static enum code check_same(struct restoring *w, struct err *e)
 {
 	struct ca_signed_head head;
-	struct buf part = {0};
+	CLEANUP(buf_free) struct buf part = {0};
 	uint64_t number = 1;
 	enum code rc =
 	    snapshot_file_begin(&w->file, w->file.f, w->file.path, e);
@@ -116,7 +115,6 @@ static enum code check_same(struct restoring *w, struct err *e)
 		rc = snapshot_file_part(&w->file, &number, &part, e);
 	if (rc == E_OK)
 		rc = snapshot_file_head(&w->file, &part, &head, e);
-	buf_free(&part);
 	if (rc != E_OK || head.head.index == w->lost.recovery.last_index)
 		return rc;
 	return err_set(e, E_CONFLICT,
@@ -131,13 +129,12 @@ static enum code read_request(struct restoring *w, struct err *e)
 {
 	struct join_request *r = &w->request;
 	struct pki_path path;
-	struct buf body = {0};
+	CLEANUP(buf_free) struct buf body = {0};
 	enum code rc =
 	    json_need_base64(w->lost.facts, "request", REQUEST_MAX, &body, e);
 
 	if (rc == E_OK)
 		rc = join_request_parse(r, buf_span(&body), e);
-	buf_free(&body);
 	if (rc == E_OK)
 		rc = issuer_keys_check(&r->issuers, r->node.mesh_key, e);
 	if (rc == E_OK && !span_eq_str(r->node.cluster, w->cluster))
@@ -179,7 +176,7 @@ static enum code stage(struct restoring *w, struct err *e)
 	struct disk_call c = {
 	    .operation = w->resumes ? "restore-resume" : "restore-stage",
 	    .progress = &progress};
-	json_t *args = json_object();
+	json_auto_t *args = json_object();
 	enum code rc = configure(w, args, e);
 
 	if (rc == E_OK)
@@ -194,7 +191,6 @@ static enum code stage(struct restoring *w, struct err *e)
 	if (rc == E_OK)
 		rc = volume_run(&l->volume, &c, json_incref(args), e);
 	progress_end(&progress);
-	json_decref(args);
 	l->facts = c.reply;
 	w->staged = rc == E_OK && !w->resumes;
 	if (rc == E_OK)
@@ -303,7 +299,7 @@ static enum code sign(struct restoring *w, struct err *e)
 	struct issuer_plan plan = issuer_plan_of(
 	    v, w->request.node.cluster, lost_now_ms(&w->lost) / 1000);
 	struct issuer_certs certs = {0};
-	struct buf crl = {0};
+	CLEANUP(buf_free) struct buf crl = {0};
 	enum code rc = check_chain_lasts(&w->lost, &plan, e);
 
 	if (rc == E_OK && w->root_key == NULL)
@@ -317,7 +313,6 @@ static enum code sign(struct restoring *w, struct err *e)
 	if (rc == E_OK)
 		rc = order(w, plan.root_key, &certs, buf_span(&crl), e);
 	issuer_certs_free(&certs);
-	buf_free(&crl);
 	return rc;
 }
 
@@ -339,7 +334,8 @@ static void tell(const struct restoring *w)
 /* A restore may be meant for a new cluster. */
 static void warn_of_cluster(const struct restoring *w)
 {
-	json_t *view = json_view(w->lost.recovery.view), *row;
+	json_auto_t *view = json_view(w->lost.recovery.view);
+	json_t *row;
 	struct err why;
 
 	if (view != NULL &&
@@ -347,7 +343,6 @@ static void warn_of_cluster(const struct restoring *w)
 		(void)err_wrap(&why, why.code, "warning: in the backup");
 		output_error(w->lost.a->err, why.text);
 	}
-	json_decref(view);
 }
 
 static enum code take(struct restoring *w, struct err *e)

@@ -17,7 +17,7 @@ static bool record(struct cli_args *a, struct session *s, uint64_t index)
 	struct client_request r = {
 	    .method = "POST", .path = "/v1/backup", .type = "application/json"};
 	struct err why = {0};
-	json_t *answer = NULL;
+	json_auto_t *answer = NULL;
 	char body[40];
 	enum code rc;
 
@@ -25,7 +25,6 @@ static bool record(struct cli_args *a, struct session *s, uint64_t index)
 	    body, sizeof(body), "{\"index\":%llu}", (unsigned long long)index);
 	r.body = span_str(body);
 	rc = client_json(s->client, CLIENT_ANY, &r, &answer, &why);
-	json_decref(answer);
 	if (rc == E_OK)
 		return true;
 	fputs("warning: the backup is saved, but no node recorded its time, so "

@@ -73,9 +73,8 @@ enum code snapshot_file_part(
 enum code snapshot_file_head(const struct snapshot_file *s,
     const struct buf *part, struct ca_signed_head *out, struct err *e)
 {
-	json_t *o = json_loadb((const char *)part->p, part->len, 0, NULL);
+	json_auto_t *o = json_loadb((const char *)part->p, part->len, 0, NULL);
 	enum code rc = json_signed_head_take(o, out, e);
 
-	json_decref(o);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", s->path);
 }

@@ -123,7 +123,7 @@ static enum code fetch_state(struct saving *w, struct err *e)
 {
 	uint64_t number = random_u64() | 1; /* 0 is none */
 	char path[60], server[300];
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 	size_t bytes;
 	enum code rc;
 
@@ -140,10 +140,7 @@ static enum code fetch_state(struct saving *w, struct err *e)
 		o = json_loadb((const char *)text.p, text.len, 0, NULL);
 		rc = session_check_mark(w->s, o, number, w->state.server, e);
 	}
-	if (rc == E_OK)
-		rc = json_signed_head_take(o, &w->head, e);
-	json_decref(o);
-	return rc;
+	return rc == E_OK ? json_signed_head_take(o, &w->head, e) : rc;
 }
 
 /* Another server than the one that gave the head may be behind. */

@@ -141,7 +141,7 @@ uint64_t volume_now_ms(const struct volume *v)
 
 void volume_tell_start(const struct volume *v, FILE *f)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 
 	if (v->restarts)
 		return;
@@ -152,7 +152,6 @@ void volume_tell_start(const struct volume *v, FILE *f)
 	if (!text.failed)
 		(void)fprintf(f, "Start the node:\n  %.*s\n", (int)text.len,
 		    (const char *)text.p);
-	buf_free(&text);
 }
 
 enum code volume_close(struct volume *v, enum code rc, struct err *e)

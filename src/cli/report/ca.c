@@ -4,6 +4,7 @@
 #include <openssl/x509.h>
 
 #include "ca/apply/custody.h"
+#include "cli/cleanup.h"
 #include "cli/report/report.h"
 #include "pki/pki.h"
 #include "pki/foreign/upstream.h"
@@ -27,12 +28,11 @@ static json_t *key_name(uint32_t kind)
 static json_t *key_of(struct span cert, X509 *x)
 {
 	const EVP_PKEY *key = x == NULL ? NULL : X509_get0_pubkey(x);
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	uint32_t kind = pki_cert_spki(&spki, cert, NULL) == E_OK
 			    ? ca_key_kind(buf_span(&spki))
 			    : 0;
 
-	buf_free(&spki);
 	if (kind != 0 || key == NULL || EVP_PKEY_get0_type_name(key) == NULL)
 		return key_name(kind);
 	return json_sprintf("%s, %d bits", EVP_PKEY_get0_type_name(key),
@@ -41,23 +41,19 @@ static json_t *key_of(struct span cert, X509 *x)
 
 json_t *report_ca_row(const char *role, struct span cert, const char *holder)
 {
-	X509 *x = pki_cert_decode(cert);
+	CLEANUP(X509_freep) X509 *x = pki_cert_decode(cert);
 	int nid = x == NULL ? NID_undef : X509_get_signature_nid(x);
-	struct buf subject = {0};
+	CLEANUP(buf_free) struct buf subject = {0};
 	uint8_t sum[SHA256_LEN];
-	json_t *row;
 
 	sha256_of(sum, cert);
 	if (pki_subject_text(&subject, cert, NULL) != E_OK)
 		buf_add_str(&subject, "(unreadable)");
-	row = json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:s}", "role", role,
+	return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:s}", "role", role,
 	    "subject", json_span(buf_span(&subject)), "key", key_of(cert, x),
 	    "signature", nid == NID_undef ? "unknown" : OBJ_nid2ln(nid),
 	    "not_after", json_time_s(pki_not_after_s(cert)), "sha256",
 	    json_hex(sum, sizeof(sum)), "holder", holder);
-	buf_free(&subject);
-	X509_free(x);
-	return row;
 }
 
 /* ---- Roots ---- */
@@ -196,7 +192,7 @@ static const char *state_of(const struct report *r, const struct ca_issuer *is)
 
 static json_t *issuer_row(const struct report *r, const struct ca_issuer *is)
 {
-	struct buf holder = {0};
+	CLEANUP(buf_free) struct buf holder = {0};
 	json_t *row = NULL;
 
 	add_holder(&holder, r, is);
@@ -206,7 +202,6 @@ static json_t *issuer_row(const struct report *r, const struct ca_issuer *is)
 	json_set(row, "name", json_span(is->name));
 	json_set(row, "key_id", json_hex(is->key_id, CA_KEY_ID_LEN));
 	json_set(row, "not_before", json_time_s(is->not_before_s));
-	buf_free(&holder);
 	return row;
 }
 
@@ -376,7 +371,8 @@ void report_algorithms(struct report *r)
 	};
 	const struct tally_counts *c = tally_counts(r->tally);
 	size_t ahead;
-	json_t *roots = root_rows(r), *issuers = issuer_rows(r, &ahead);
+	json_auto_t *roots = root_rows(r);
+	json_auto_t *issuers = issuer_rows(r, &ahead);
 	json_t *rows = json_array();
 
 	count_member(r, rows, "Keys of the roots above", roots, "key");
@@ -391,8 +387,6 @@ void report_algorithms(struct report *r)
 		count_use(r, rows, "Signatures on those certificates",
 		    signature_name(1U << bit), c->issuer_keys[bit]);
 	count_others(r, rows);
-	json_decref(roots);
-	json_decref(issuers);
 	report_table(r, rows, columns, "");
 	html_element(&r->html, "p class=\"note\"",
 	    "The log is a Merkle tree of SHA-256 hashes (RFC 9162).");

@@ -337,7 +337,7 @@ static void add_time_option(struct buf *text, const char *name, uint64_t ms)
 
 static void add_commands(struct report *r)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 
 	buf_add_str(&text, "cat >checkpoint.txt <<'END'\n");
 	if (pki_head_note(&text, r->last, &r->walk.head, NULL) != E_OK)
@@ -363,7 +363,6 @@ static void add_commands(struct report *r)
 	buf_add_u8(&text, '\n');
 	html_pre(&r->html, "repeat", buf_span(&text));
 	r->html.failed = r->html.failed || text.failed;
-	buf_free(&text);
 }
 
 void report_checkpoint(struct report *r)

@@ -10,6 +10,7 @@
 #include "ca/model/blocks.h"
 #include "ca/model/covers.h"
 #include "ca/model/names.h"
+#include "cli/cleanup.h"
 #include "wire/wire.h"
 
 /* An expired certificate still leads to its renewals. */
@@ -506,7 +507,7 @@ enum code tally_take(struct tally *t, const struct ca_view *trust,
     const struct tlog_reader *log, struct err *e)
 {
 	const struct ca_record *record = &log->last.record;
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	enum code rc;
 
 	if (trust == NULL)
@@ -519,6 +520,5 @@ enum code tally_take(struct tally *t, const struct ca_view *trust,
 		rc = take_entry(t, trust, log, e);
 	else if (rc != E_NOMEM && record->outcome != CA_OK)
 		rc = E_OK; /* the log has refused these bytes too */
-	wire_free(mem);
 	return rc;
 }

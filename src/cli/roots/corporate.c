@@ -222,7 +222,7 @@ static const char *subject_text(struct buf *text, struct span cert)
 /* Reads the URLs as nodes do. */
 static bool any_fetchable(const struct span *points, size_t n)
 {
-	struct buf url = {0};
+	CLEANUP(buf_free) struct buf url = {0};
 	struct url parts;
 	bool any = false;
 
@@ -231,7 +231,6 @@ static bool any_fetchable(const struct span *points, size_t n)
 		url_resolve(&url, NULL, points[i]);
 		any = url_parse(buf_span(&url), &parts, NULL) == E_OK;
 	}
-	buf_free(&url);
 	return any;
 }
 
@@ -259,7 +258,7 @@ static bool misses_delta(const struct ca_upstream *u, size_t i)
 static void warn_chain(const struct corporate *c, struct buf *warnings)
 {
 	const struct ca_upstream *u = &c->upstream;
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 	char when[32];
 
 	for (size_t i = 0; i + 1 < u->certs_n; i++)
@@ -285,7 +284,6 @@ static void warn_chain(const struct corporate *c, struct buf *warnings)
 		buf_printf(warnings,
 		    "the chain expires %s, and no certificate outlives it\n",
 		    when);
-	buf_free(&name);
 }
 
 /* A URL belongs to its CA, wherever that is in the chain. */
@@ -386,7 +384,7 @@ static void suggest_own_anchor(
 {
 	struct corporate own = {.offer = c->offer};
 	struct err why = {0}, refusal = *e;
-	struct buf ignored = {0};
+	CLEANUP(buf_free) struct buf ignored = {0};
 
 	own.offer.anchored = false;
 	if (chain_check(&own.offer, &own.path, &ignored, &why) == E_OK)
@@ -398,7 +396,6 @@ static void suggest_own_anchor(
 		err_set(e, refusal.code,
 		    "%s. The chain works as it is with --anchor own",
 		    refusal.text);
-	buf_free(&ignored);
 }
 
 /* A node outside Kubernetes may get a mesh later, so init cannot tell. */
@@ -406,14 +403,13 @@ static void suggest_protocols_only(const struct corporate *c, struct err *e)
 {
 	struct corporate plain = {.offer = c->offer};
 	struct err why = {0};
-	struct buf ignored = {0};
+	CLEANUP(buf_free) struct buf ignored = {0};
 
 	plain.offer.without_istio = true;
 	if (chain_check(&plain.offer, &plain.path, &ignored, &why) == E_OK)
 		err_append(e, 0,
 		    ". Without a mesh, add --set "
 		    "kubernetes.protocols_only=true");
-	buf_free(&ignored);
 }
 
 /* A path that Istio accepts is preferred also where no node serves Istio. */
@@ -442,7 +438,7 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 	    f->before != NULL ? f->before : &none;
 	const char *anchor = cli_value(a, "--anchor");
 	uint32_t level = f->view != NULL ? f->view->level : ca_level_max();
-	struct buf warnings = {0}, of_names = {0};
+	CLEANUP(buf_free) struct buf warnings = {0}, of_names = {0};
 	enum code rc;
 
 	c->offer.spki = f->spki;
@@ -472,15 +468,13 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 		output_clauses(a->err, buf_span(&warnings));
 		output_warnings(a->err, buf_span(&of_names));
 	}
-	buf_free(&of_names);
-	buf_free(&warnings);
 	return rc;
 }
 
 enum code corporate_check_again(struct session *s, const struct ca_view *v,
     const struct ca_upstream *u, struct err *e)
 {
-	struct corporate c = {0};
+	CLEANUP(corporate_free) struct corporate c = {0};
 	struct chain_identity ours;
 	enum code rc = chain_identity_of(u->certs[0], &ours)
 			   ? E_OK
@@ -499,7 +493,6 @@ enum code corporate_check_again(struct session *s, const struct ca_view *v,
 			.view = v,
 			.before = u},
 		    e);
-	corporate_free(&c);
 	return rc;
 }
 
@@ -508,7 +501,7 @@ enum code corporate_check_again(struct session *s, const struct ca_view *v,
 static void note_subject(
     const struct cli_args *a, struct span asked, struct span got)
 {
-	struct buf one = {0}, other = {0};
+	CLEANUP(buf_free) struct buf one = {0}, other = {0};
 
 	if (asked.len > 0 && pki_dn_text(&one, asked, NULL) == E_OK &&
 	    pki_dn_text(&other, got, NULL) == E_OK &&
@@ -517,8 +510,6 @@ static void note_subject(
 		    "Warning: the certificate's subject is %.*s, not %.*s; "
 		    "the certificate's is used.\n",
 		    SPAN_ARG(buf_span(&other)), SPAN_ARG(buf_span(&one)));
-	buf_free(&one);
-	buf_free(&other);
 }
 
 enum code corporate_root(struct buf *der, struct corporate *c,
@@ -544,7 +535,7 @@ enum code corporate_root(struct buf *der, struct corporate *c,
 
 void corporate_print(FILE *f, const struct ca_upstream *u)
 {
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 	char until[32];
 
 	if (u->certs_n == 0)
@@ -557,12 +548,11 @@ void corporate_print(FILE *f, const struct ca_upstream *u)
 	    ca_upstream_anchors(u)
 		? "corporate: workloads trust the corporate root"
 		: "own: workloads trust only this CA");
-	buf_free(&name);
 }
 
 json_t *corporate_json(const struct ca_upstream *u)
 {
-	struct buf name = {0};
+	CLEANUP(buf_free) struct buf name = {0};
 	json_t *subjects;
 	char until[32];
 
@@ -572,7 +562,6 @@ json_t *corporate_json(const struct ca_upstream *u)
 	for (size_t i = 0; i < u->certs_n; i++)
 		json_array_append_new(
 		    subjects, json_string(subject_text(&name, u->certs[i])));
-	buf_free(&name);
 	time_text_s(until, u->not_after_s);
 	return json_pack("{s:o, s:s, s:s}", "subjects", subjects, "not_after",
 	    until, "anchor", ca_anchor_word(u->anchor));

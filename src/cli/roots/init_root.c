@@ -84,7 +84,7 @@ static enum code check_waiting(const struct datadir_init *p, struct err *e)
 static enum code take_key(struct init_root *r, const struct cli_args *a,
     struct datadir_init *p, struct err *e)
 {
-	struct buf certs = {0};
+	CLEANUP(buf_free) struct buf certs = {0};
 	enum code rc;
 
 	if (p->pending) {
@@ -100,7 +100,6 @@ static enum code take_key(struct init_root *r, const struct cli_args *a,
 	if (rc == E_OK && certs.len > 0)
 		rc = certfile_parse(&r->corporate.files,
 		    cli_value(a, "--ca-key"), buf_span(&certs), e);
-	buf_free(&certs);
 	return rc;
 }
 
@@ -108,7 +107,7 @@ static enum code take_chain(struct init_root *r, const struct cli_args *a,
     struct datadir_init *p, struct err *e)
 {
 	struct corporate *c = &r->corporate;
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = corporate_read(c, a, e);
 
 	if (rc == E_OK && c->offer.certs_n == 0)
@@ -127,7 +126,6 @@ static enum code take_chain(struct init_root *r, const struct cli_args *a,
 		rc = corporate_root(
 		    &r->cert, c, a, p->root_key.key, buf_span(&r->subject), e);
 	p->upstream = c->upstream;
-	buf_free(&spki);
 	return rc;
 }
 

@@ -179,12 +179,11 @@ static bool is_sound(const json_t *all, const struct cli_command *c)
 static enum code read_kept(const struct cli_args *a, const char *dir,
     const char *file, json_t **out, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = datadir_get(dir, file, &text, e);
 
 	if (rc == E_OK)
 		*out = json_loadb((const char *)text.p, text.len, 0, NULL);
-	buf_free(&text);
 	if (rc == E_OK && !is_sound(*out, a->command))
 		return err_set(e, E_CORRUPT,
 		    "%s/%s is damaged; remove it, and give all options of the "
@@ -231,7 +230,7 @@ static enum code recall(struct merging *m, const struct cli_option *o,
 	struct cli_args *to = &m->k->args;
 	unsigned traits = traits_of(o->name);
 	size_t before = to->options_n;
-	json_t *given = json_copy(values);
+	json_auto_t *given = json_copy(values);
 	enum code rc = given != NULL ? E_OK : err_nomem(e);
 
 	for (size_t i = 0; rc == E_OK && i < json_array_size(kept); i++) {
@@ -254,7 +253,6 @@ static enum code recall(struct merging *m, const struct cli_option *o,
 	}
 	if (to->options_n > before)
 		buf_printf(&m->recalled, " %s", o->name);
-	json_decref(given);
 	return rc;
 }
 
@@ -274,7 +272,7 @@ static enum code merge(
     struct merging *m, const struct cli_option *o, struct err *e)
 {
 	const char *rival = displaced_by(m->a, traits_of(o->name));
-	json_t *values = json_array();
+	json_auto_t *values = json_array();
 	bool replaced = false;
 	enum code rc = read_given(m->a, o, values, e);
 
@@ -297,7 +295,6 @@ static enum code merge(
 	if (rc == E_OK && json_array_size(values) > 0 &&
 	    json_object_set(m->k->values, o->name, values) != 0)
 		rc = err_nomem(e);
-	json_decref(values);
 	return rc;
 }
 

@@ -115,7 +115,7 @@ static enum code find_conflict(const struct cli_args *a, struct span stored,
 enum code new_root_reopen(const struct cli_args *a, const char *dir,
     const char *file, EVP_PKEY **out, struct err *e)
 {
-	struct buf stored = {0};
+	CLEANUP(buf_free) struct buf stored = {0};
 	const char *option = NULL;
 	char word[WORDS_MAX];
 	enum code rc = datadir_get_private(dir, file, &stored, e);
@@ -133,7 +133,6 @@ enum code new_root_reopen(const struct cli_args *a, const char *dir,
 		    dir, file, words_text(key_words, pki_key_kind(*out), word),
 		    option, option,
 		    strcmp(file, ROOT_KEY) == 0 ? "the directory" : "the file");
-	buf_free(&stored);
 	return rc;
 }
 
@@ -178,14 +177,11 @@ static void print_request(const struct cli_args *a, const struct csr_request *r,
 enum code csr_save(
     const char *path, EVP_PKEY *key, struct span subject, struct err *e)
 {
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	enum code rc =
 	    pki_ca_csr_make(&pem, key, subject, SPAN_EMPTY, PATH_LENGTH, e);
 
-	if (rc == E_OK)
-		rc = fs_create(path, buf_span(&pem), 0644, e);
-	buf_free(&pem);
-	return rc;
+	return rc == E_OK ? fs_create(path, buf_span(&pem), 0644, e) : rc;
 }
 
 enum code csr_write(
@@ -194,7 +190,7 @@ enum code csr_write(
 	const char *path = cli_value(a, "--csr");
 	char word[WORDS_MAX];
 	const char *kind = words_text(key_words, pki_key_kind(r->key), word);
-	struct buf pem = {0}, subject = {0};
+	CLEANUP(buf_free) struct buf pem = {0}, subject = {0};
 	enum code rc = pki_ca_csr_make(
 	    &pem, r->key, r->subject, r->key_id, PATH_LENGTH, e);
 
@@ -222,7 +218,5 @@ enum code csr_write(
 		    r->admin, "root_key_dir", r->dir);
 	else if (rc == E_OK)
 		print_request(a, r, (const char *)subject.p, kind);
-	buf_free(&pem);
-	buf_free(&subject);
 	return rc;
 }

@@ -14,12 +14,11 @@ static enum code run_sign_crl(struct cli_args *a, struct err *e)
 {
 	struct session *s;
 	uint64_t index = 0;
-	struct buf crl;
+	CLEANUP(buf_free) struct buf crl = {0};
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc != E_OK)
 		return rc;
-	buf_init(&crl);
 	rc = root_crl_next(a, s,
 	    "a new root CRL with the same entries and the next CRL number",
 	    NULL, 0, CA_REASON_UNSPECIFIED, &crl, e);
@@ -28,7 +27,6 @@ static enum code run_sign_crl(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = session_submit(s, s->change->commands, 1,
 		    "quorate crl --issuer root", &index, e);
-	buf_free(&crl);
 	if (rc != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)

@@ -34,7 +34,7 @@ static bool given(const struct cli_args *a, const char *option)
 enum code root_next_read(struct root_next *n, const struct cli_args *a,
     struct session *s, struct err *e)
 {
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	enum code rc = root_key_catch_up(a, s, e);
 
 	if (rc == E_OK)
@@ -43,7 +43,6 @@ enum code root_next_read(struct root_next *n, const struct cli_args *a,
 		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &n->cert, e);
 	else if (rc == E_NOTFOUND)
 		rc = E_OK;
-	buf_free(&pem);
 	return rc;
 }
 
@@ -68,7 +67,7 @@ static enum code forget_withdrawn(
  */
 static enum code csr_is_used(const struct session *s, bool *used, struct err *e)
 {
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	struct pki_csr csr = {0};
 	enum code rc = datadir_get(s->key_dir, NEXT_CSR, &pem, e);
 
@@ -78,7 +77,6 @@ static enum code csr_is_used(const struct session *s, bool *used, struct err *e)
 		rc = forget_withdrawn(s, &csr.spki, e);
 	*used = csr.spki.len == 0;
 	pki_csr_free(&csr);
-	buf_free(&pem);
 	return rc;
 }
 
@@ -160,7 +158,7 @@ static void warn_other_key(const struct cli_args *a, const struct session *s,
 static enum code warn_used_key(
     const struct session *s, EVP_PKEY *key, struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = pki_key_spki(&spki, key, e);
 
 	if (rc == E_OK)
@@ -171,7 +169,6 @@ static enum code warn_used_key(
 		      "not be destroyed. For a new one, give --root-key "
 		      "another name.\n",
 		    s->err);
-	buf_free(&spki);
 	return rc;
 }
 
@@ -179,7 +176,7 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
     struct session *s, const struct ca_view *v, struct err *e)
 {
 	struct operator_token_key key = {0};
-	struct buf phrase = {0};
+	CLEANUP(pki_wipe) struct buf phrase = {0};
 	/* The next key goes beside the current one.  Only a request can be made
 	 * in an operator directory that lacks it. */
 	enum code rc = !given(a, "--csr") ? root_key_need(a, s, e) : E_OK;
@@ -209,20 +206,18 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 					   span_str(key.uri), 0600, e)
 				     : root_key_put(s->key_dir, NEXT_KEY,
 					   n->key, buf_span(&phrase), false, e);
-	pki_wipe(&phrase);
 	return rc;
 }
 
 static enum code store_cert(
     const struct root_next *n, const struct session *s, struct err *e)
 {
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	enum code rc = pki_pem_add(&pem, "CERTIFICATE", buf_span(&n->cert), e);
 
 	if (rc == E_OK)
 		rc =
 		    datadir_put(s->key_dir, NEXT_CERT, buf_span(&pem), 0644, e);
-	buf_free(&pem);
 	return rc;
 }
 
@@ -275,7 +270,7 @@ enum code root_next_request(struct root_next *n, const struct cli_args *a,
 static enum code check_chain(struct root_next *n, const struct cli_args *a,
     struct session *s, const struct ca_view *v, struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = corporate_read(&n->corporate, a, e);
 
 	if (rc == E_OK)
@@ -291,7 +286,6 @@ static enum code check_chain(struct root_next *n, const struct cli_args *a,
 			.view = v,
 			.before = &v->upstream},
 		    e);
-	buf_free(&spki);
 	return rc;
 }
 
@@ -457,12 +451,11 @@ static bool has_der(const struct certfile *f, struct span der)
 /* May one of the offered CRLs be new to the nodes? */
 static bool brings_crl(struct session *s, const struct chain_offer *o)
 {
-	struct certfile published = {0};
+	CLEANUP(certfile_free) struct certfile published = {0};
 	bool known = precheck_fetch_crls(s, &published, NULL) == E_OK;
 
 	for (size_t i = 0; known && i < o->crls_n; i++)
 		known = has_der(&published, o->crls[i]);
-	certfile_free(&published);
 	return !known;
 }
 

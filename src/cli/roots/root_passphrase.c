@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/fs.h"
+#include "cli/cleanup.h"
 #include "cli/keys/key_uri.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
@@ -35,8 +36,9 @@ static enum code locate(const char *dir, char path[PATH_MAX], struct err *e)
 static enum code check_is_root(
     const struct session *s, const char *path, struct span pem, struct err *e)
 {
-	struct buf root = {0}, wanted = {0}, spki = {0};
-	EVP_PKEY *key = NULL;
+	CLEANUP(buf_free) struct buf root = {0}, wanted = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	enum code rc = pki_key_from_pem(pem, &key, e);
 
 	if (rc == E_OK && (rc = pki_key_spki(&spki, key, e)) == E_OK &&
@@ -49,10 +51,6 @@ static enum code check_is_root(
 		    "directory knows; check --root-key-dir, or run quorate "
 		    "audit if the root has been rotated",
 		    path);
-	EVP_PKEY_free(key);
-	buf_free(&root);
-	buf_free(&wanted);
-	buf_free(&spki);
 	return rc;
 }
 
@@ -60,14 +58,13 @@ static enum code check_is_root(
 static enum code check_unchanged(
     const char *path, struct span was, struct err *e)
 {
-	struct buf is = {0};
+	CLEANUP(buf_free) struct buf is = {0};
 	enum code rc = fs_read(path, SESSION_FILE_MAX, &is, e);
 
 	if (rc == E_OK && !span_eq(buf_span(&is), was))
 		rc = err_set(e, E_CONFLICT,
 		    "another command has just replaced %s; run this one again",
 		    path);
-	buf_free(&is);
 	return rc;
 }
 
@@ -75,7 +72,8 @@ static enum code reseal(const struct session *s, const char *path,
     struct span sealed, struct err *e)
 {
 	const struct cli_args *a = s->args;
-	struct buf pem = {0}, phrase = {0}, next = {0};
+	CLEANUP(pki_wipe) struct buf pem = {0}, phrase = {0};
+	CLEANUP(buf_free) struct buf next = {0};
 	enum code rc = passphrase_unseal(a, sealed, &pem, e);
 
 	if (rc == E_OK &&
@@ -87,9 +85,6 @@ static enum code reseal(const struct session *s, const char *path,
 		 false, e)) == E_OK &&
 	    (rc = check_unchanged(path, sealed, e)) == E_OK)
 		rc = fs_write(path, buf_span(&next), 0600, e);
-	pki_wipe(&pem);
-	pki_wipe(&phrase);
-	buf_free(&next);
 	return rc;
 }
 
@@ -114,7 +109,7 @@ static void print_changed(FILE *f, const char *dir, const char *path)
 
 enum code root_passphrase_run(struct cli_args *a, struct err *e)
 {
-	struct buf sealed = {0};
+	CLEANUP(buf_free) struct buf sealed = {0};
 	char path[PATH_MAX];
 	struct session *s;
 	const char *dir;
@@ -133,7 +128,6 @@ enum code root_passphrase_run(struct cli_args *a, struct err *e)
 			       "passphrase; change its PIN or its access rules "
 			       "with the vendor's tools")
 			 : reseal(s, path, buf_span(&sealed), e);
-	buf_free(&sealed);
 	if (rc == E_OK && a->form == FORM_JSON)
 		return output_pack(
 		    a, e, "{s:o}", "file", json_span(span_str(path)));

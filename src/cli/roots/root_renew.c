@@ -111,7 +111,7 @@ static enum code submit(struct cli_args *a, struct session *s,
     struct err *e)
 {
 	struct ca_admin *c = &s->change->commands[0];
-	struct buf input = {0}, sig = {0};
+	CLEANUP(buf_free) struct buf input = {0}, sig = {0};
 	enum code rc = ca_upstream_input(&input, v, u) ? E_OK : err_nomem(e);
 
 	if (rc == E_OK)
@@ -120,11 +120,7 @@ static enum code submit(struct cli_args *a, struct session *s,
 	c->force = cli_flag(a, "--force");
 	c->u.set_upstream.to = *u;
 	c->u.set_upstream.root_sig = buf_span(&sig);
-	if (rc == E_OK)
-		rc = session_submit(s, c, 1, LOOK, index, e);
-	buf_free(&input);
-	buf_free(&sig);
-	return rc;
+	return rc == E_OK ? session_submit(s, c, 1, LOOK, index, e) : rc;
 }
 
 /* index 0: the log had all of it already. */

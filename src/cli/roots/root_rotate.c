@@ -9,6 +9,7 @@
 #include "cli/keys/ca_key.h"
 #include "cli/roots/root_rotate.h"
 #include "cli/certs/cutoff.h"
+#include "cli/cleanup.h"
 #include "cli/keys/key_uri.h"
 #include "cli/roots/root_next.h"
 #include "cli/roots/rotation.h"
@@ -54,14 +55,13 @@ static enum code submit(
 
 static enum code read_begun(struct rotation *r, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = datadir_get(r->s->dir, BEGUN, &text, e);
 
 	if (rc == E_OK &&
 	    !span_copy(r->begun, sizeof(r->begun), buf_span(&text)))
 		rc = err_set(e, E_CORRUPT, "%s/" BEGUN " is damaged: delete it",
 		    r->s->dir);
-	buf_free(&text);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -99,7 +99,7 @@ static enum code sign_next(
     struct rotation *r, struct buf *crl, struct buf *cross, struct err *e)
 {
 	const struct ca_view *v;
-	EVP_PKEY *key = NULL, *next = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL, *next = NULL;
 	enum code rc = open_next(r, "the new root's first CRL", &next, e);
 
 	if (rc == E_OK)
@@ -113,8 +113,6 @@ static enum code sign_next(
 	if (rc == E_OK)
 		rc = pki_next_root_cross(
 		    cross, key, v->root_cert, buf_span(&r->next.cert), e);
-	EVP_PKEY_free(key);
-	EVP_PKEY_free(next);
 	return rc;
 }
 
@@ -122,7 +120,8 @@ static enum code announce(struct rotation *r, struct err *e)
 {
 	struct ca_admin *c = &r->s->change->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
-	struct buf crl = {0}, cross = {0}, sig = {0};
+	CLEANUP(buf_free) struct buf crl = {0}, cross = {0};
+	CLEANUP(buf_free) struct buf sig = {0};
 	const struct ca_view *v;
 	enum code rc = sign_next(r, &crl, &cross, e);
 
@@ -142,9 +141,6 @@ static enum code announce(struct rotation *r, struct err *e)
 		rc = trusted_sign(r->a, r->s, b, &sig, e);
 	if (rc == E_OK)
 		rc = submit(r, "1", 1, e);
-	buf_free(&crl);
-	buf_free(&cross);
-	buf_free(&sig);
 	return rc;
 }
 
@@ -154,7 +150,7 @@ static enum code sign_takeover(struct rotation *r, EVP_PKEY *key,
     struct buf *crl, struct buf *sig, struct err *e)
 {
 	struct span cert = buf_span(&r->next.cert);
-	struct buf input = {0};
+	CLEANUP(buf_free) struct buf input = {0};
 	const struct ca_view *v;
 	enum code rc = session_seen(r->s, &v, e);
 
@@ -162,18 +158,15 @@ static enum code sign_takeover(struct rotation *r, EVP_PKEY *key,
 		rc = root_crl_of_next(key, v, cert, 2, crl, e);
 	if (rc == E_OK && !ca_root_input(&input, v, cert))
 		rc = err_nomem(e);
-	if (rc == E_OK)
-		rc = pki_issuer_sign(sig, key, buf_span(&input), e);
-	buf_free(&input);
-	return rc;
+	return rc == E_OK ? pki_issuer_sign(sig, key, buf_span(&input), e) : rc;
 }
 
 static enum code take_over(struct rotation *r, struct err *e)
 {
 	struct ca_admin *c = &r->s->change->commands[0];
-	struct buf crl = {0}, sig = {0};
+	CLEANUP(buf_free) struct buf crl = {0}, sig = {0};
 	const struct ca_view *v;
-	EVP_PKEY *key = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	enum code rc = root_key_confirm(r->s, e);
 
 	if (rc == E_OK)
@@ -192,9 +185,6 @@ static enum code take_over(struct rotation *r, struct err *e)
 		r->s->root_key = key;
 		key = NULL;
 	}
-	EVP_PKEY_free(key);
-	buf_free(&crl);
-	buf_free(&sig);
 	return rc;
 }
 
@@ -261,7 +251,7 @@ static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
 	const struct ca_view *v;
-	EVP_PKEY *key = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	size_t some;
 	enum code rc;
 
@@ -278,7 +268,6 @@ static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 		if (rc != E_OK || some == 0)
 			break;
 	}
-	EVP_PKEY_free(key);
 	return rc;
 }
 
@@ -308,7 +297,7 @@ static enum code replace_all(struct rotation *r, size_t *n, struct err *e)
 {
 	const struct ca_issuer *is;
 	const struct ca_view *v;
-	EVP_PKEY *key = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	uint64_t node = 0;
 	enum code rc;
 
@@ -325,7 +314,6 @@ static enum code replace_all(struct rotation *r, size_t *n, struct err *e)
 		if (rc != E_OK || (rc = replace(r, node, kind, n, e)) != E_OK)
 			break;
 	}
-	EVP_PKEY_free(key);
 	return rc;
 }
 
@@ -335,7 +323,7 @@ static enum code withdraw(struct rotation *r, struct err *e)
 {
 	struct ca_admin *c = &r->s->change->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
-	struct buf sig = {0};
+	CLEANUP(buf_free) struct buf sig = {0};
 	enum code rc;
 
 	c->kind = CA_ADMIN_SET_TRUST_BUNDLE;
@@ -343,7 +331,6 @@ static enum code withdraw(struct rotation *r, struct err *e)
 	rc = trusted_sign(r->a, r->s, b, &sig, e);
 	if (rc == E_OK)
 		rc = submit(r, "3", 1, e);
-	buf_free(&sig);
 	return rc;
 }
 
@@ -476,12 +463,10 @@ static enum code say(
 
 static bool only_names_key(const char *key_dir)
 {
-	struct buf file = {0};
-	bool names = datadir_get(key_dir, LAST_KEY, &file, NULL) == E_OK &&
-		     key_uri_is(buf_span(&file));
+	CLEANUP(pki_wipe) struct buf file = {0};
 
-	pki_wipe(&file);
-	return names;
+	return datadir_get(key_dir, LAST_KEY, &file, NULL) == E_OK &&
+	       key_uri_is(buf_span(&file));
 }
 
 /* Last goes the key: while it is there, nobody has heard that all is done. */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "cli/cleanup.h"
 #include "json/json.h"
 #include "wire/wire.h"
 
@@ -13,7 +14,8 @@ enum code fetch_acts(struct session *s, json_t *out, struct err *e)
 
 	do {
 		char path[100];
-		json_t *o, *list;
+		json_auto_t *o = NULL;
+		json_t *list;
 
 		after = last;
 		snprintf(path, sizeof(path),
@@ -25,7 +27,6 @@ enum code fetch_acts(struct session *s, json_t *out, struct err *e)
 		(void)json_array_extend(out, list);
 		last = output_number(
 		    json_array_get(list, json_array_size(list) - 1), "index");
-		json_decref(o);
 	} while (last > after);
 	return E_OK;
 }
@@ -35,10 +36,10 @@ static enum code try_entry(struct session *s, const struct ca_trust_entry *t,
     envelope_match *match, const void *arg, struct err *e)
 {
 	struct ca_entry *en = malloc(sizeof(*en));
-	struct wire_memory *mem = NULL;
+	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 	struct ca_record record;
 	struct ca_proof proof;
-	struct buf row = {0};
+	CLEANUP(buf_free) struct buf row = {0};
 	enum code rc;
 
 	if (en == NULL)
@@ -55,8 +56,6 @@ static enum code try_entry(struct session *s, const struct ca_trust_entry *t,
 		    "%s lists an entry that the log does not have at index "
 		    "%llu",
 		    client_answered(s->client), (unsigned long long)t->index);
-	buf_free(&row);
-	wire_free(mem);
 	free(en);
 	return rc;
 }
@@ -64,22 +63,20 @@ static enum code try_entry(struct session *s, const struct ca_trust_entry *t,
 enum code find_act(struct session *s, envelope_match *match, const void *arg,
     uint64_t *index, struct err *e)
 {
-	json_t *all = json_array();
+	json_auto_t *all = json_array();
 	enum code rc = fetch_acts(s, all, e);
 
 	if (rc == E_OK)
 		rc = err_set(e, E_NOTFOUND, "the log has no such entry");
 	for (size_t i = 0; rc == E_NOTFOUND && i < json_array_size(all); i++) {
 		struct ca_trust_entry t;
-		struct buf raw = {0};
+		CLEANUP(buf_free) struct buf raw = {0};
 
 		rc = json_entry_read(json_array_get(all, i), &t, &raw, e);
 		if (rc == E_OK &&
 		    (rc = try_entry(s, &t, match, arg, e)) == E_OK)
 			*index = t.index;
-		buf_free(&raw);
 	}
-	json_decref(all);
 	return rc;
 }
 
@@ -135,16 +132,14 @@ static enum code list_entry(struct listing *l, const struct ca_trust_entry *t,
 static enum code list_other(struct listing *l, const json_t *o, struct err *e)
 {
 	struct ca_trust_entry t;
-	struct buf raw;
+	CLEANUP(buf_free) struct buf raw = {0};
 	enum code rc;
 
-	buf_init(&raw);
 	rc = json_entry_read(o, &t, &raw, e);
 	if (rc == E_OK)
 		rc = ca_replay_act(l->then, &t, e);
 	if (rc == E_OK)
 		rc = list_entry(l, &t, output_number(o, "revoked"), e);
-	buf_free(&raw);
 	return rc;
 }
 

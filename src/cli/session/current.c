@@ -46,15 +46,12 @@ static bool suspends(const json_t *status, const json_t *of)
 static bool outranks(
     const struct client_answer *other, const struct client_answer *first)
 {
-	json_t *a = NULL, *b = NULL;
-	bool does = other->body.len > 0 &&
-		    client_answer_json(other, &a, NULL) == E_OK &&
-		    client_answer_json(first, &b, NULL) == E_OK &&
-		    suspends(a, b) && !suspends(b, a);
+	json_auto_t *a = NULL, *b = NULL;
 
-	json_decref(a);
-	json_decref(b);
-	return does;
+	return other->body.len > 0 &&
+	       client_answer_json(other, &a, NULL) == E_OK &&
+	       client_answer_json(first, &b, NULL) == E_OK && suspends(a, b) &&
+	       !suspends(b, a);
 }
 
 /* The servers from `began` up to the one that gave *out have been asked. */
@@ -100,7 +97,7 @@ enum code current_get(struct session *s, const char *path,
 
 enum code current_print(struct cli_args *a, const char *path, struct err *e)
 {
-	struct client_answer answer = {0};
+	CLEANUP(client_answer_free) struct client_answer answer = {0};
 	char age[LOOK_SIZE];
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_ANYONE, e);
@@ -116,6 +113,5 @@ enum code current_print(struct cli_args *a, const char *path, struct err *e)
 		    answer.server, look_age(age, answer.age_ms / 1000));
 	if (rc == E_OK)
 		session_sign_in(s);
-	client_answer_free(&answer);
 	return rc;
 }

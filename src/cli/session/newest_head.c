@@ -27,17 +27,13 @@ static struct ca_head head_of(const json_t *o)
 
 static struct ca_head read_file(const struct session *s)
 {
-	struct ca_head head;
-	struct buf text = {0};
-	json_t *o = NULL;
+	CLEANUP(buf_free) struct buf text = {0};
+	json_auto_t *o = NULL;
 
 	if (s->dir[0] != '\0' &&
 	    datadir_get(s->dir, NEWEST_HEAD, &text, NULL) == E_OK)
 		o = json_loadb((const char *)text.p, text.len, 0, NULL);
-	head = head_of(o);
-	json_decref(o);
-	buf_free(&text);
-	return head;
+	return head_of(o);
 }
 
 /* Release 1.3 keeps a head only in trust.json, where any later one that a node
@@ -54,7 +50,7 @@ struct ca_head newest_head_recall(const struct session *s)
 
 static void keep(const struct session *s, const struct ca_head *head)
 {
-	json_t *o = json_pack("{s:o, s:o, s:o, s:o}", "index",
+	json_auto_t *o = json_pack("{s:o, s:o, s:o, s:o}", "index",
 	    json_u64(head->index), "tree_size", json_u64(head->tree_size),
 	    "time_ms", json_u64(head->time_ms), "root",
 	    json_hex(head->root, sizeof(head->root)));
@@ -64,7 +60,6 @@ static void keep(const struct session *s, const struct ca_head *head)
 		(void)!datadir_put(
 		    s->dir, NEWEST_HEAD, span_str(text), 0644, NULL);
 	free(text);
-	json_decref(o);
 }
 
 /* E_OK: the server's log had that head.  E_CONFLICT: it had another. */
@@ -72,7 +67,7 @@ static enum code compare(struct session *s, const struct ca_head *seen)
 {
 	uint8_t root[SHA256_LEN];
 	struct err why = {0};
-	json_t *past = NULL;
+	json_auto_t *past = NULL;
 	char path[64];
 	enum code rc;
 
@@ -82,7 +77,6 @@ static enum code compare(struct session *s, const struct ca_head *seen)
 	if (rc == E_OK)
 		rc = hex_decode(
 		    root, sizeof(root), output_string(past, "root"), &why);
-	json_decref(past);
 	if (rc != E_OK)
 		return E_UNAVAILABLE;
 	return memcmp(root, seen->root, sizeof(root)) == 0 ? E_OK : E_CONFLICT;

@@ -33,7 +33,7 @@ static bool ask(struct client *c, size_t server, void *arg)
 {
 	struct round *r = arg;
 	uint64_t all = UINT64_MAX >> (SESSION_SERVERS_MAX - r->wanted_n);
-	json_t *o = NULL;
+	json_auto_t *o = NULL;
 
 	if (client_get_json(c, r->path, &o, NULL) != E_OK)
 		return false;
@@ -44,7 +44,6 @@ static bool ask(struct client *c, size_t server, void *arg)
 		    (atomic_fetch_or(&r->heard, bit) & bit) == 0)
 			r->answers[server] = json_incref(o);
 	}
-	json_decref(o);
 	return atomic_load(&r->heard) == all;
 }
 
@@ -297,7 +296,7 @@ enum code others_add(
 	    .servers_n = list_untried(s, servers),
 	    .ask = ask,
 	    .arg = &r};
-	json_t *keys = merge_keys(status);
+	json_auto_t *keys = merge_keys(status);
 	enum code rc = E_OK;
 	const json_t *m;
 	size_t i;
@@ -320,7 +319,6 @@ enum code others_add(
 		add_older_crls(status, r.answers[i]);
 		json_decref(r.answers[i]);
 	}
-	json_decref(keys);
 	json_set(status, "not_asked", silent_members(status, &r));
 	return rc;
 }
@@ -330,7 +328,7 @@ enum code others_add(
 static enum code ask_about(
     struct session *s, const char *rule, json_t **status, struct err *e)
 {
-	struct buf path = {0};
+	CLEANUP(buf_free) struct buf path = {0};
 	enum code rc;
 
 	*status = NULL;
@@ -341,7 +339,6 @@ static enum code ask_about(
 	if ((rc = buf_check(&path, e)) == E_OK &&
 	    (rc = session_get(s, (const char *)path.p, status, e)) == E_OK)
 		rc = others_add(s, *status, (const char *)path.p, e);
-	buf_free(&path);
 	return rc;
 }
 
@@ -398,7 +395,8 @@ void others_print_held(FILE *f, const json_t *rows)
 {
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		const json_t *row = json_array_get(rows, i);
-		json_t *target = health_rule_target(output_string(row, "rule"));
+		json_auto_t *target =
+		    health_rule_target(output_string(row, "rule"));
 
 		(void)fputs("The block of ", f);
 		output_text(
@@ -406,7 +404,6 @@ void others_print_held(FILE *f, const json_t *rows)
 		(void)fputs(
 		    " is lifted, but proxies refuse it by its deny rule", f);
 		tell_held(f, row);
-		json_decref(target);
 	}
 }
 

@@ -37,10 +37,9 @@ static enum code check_record(
     const struct ca_record *r, struct span sent, struct err *e)
 {
 	uint64_t time_ms, proposer;
-	struct buf entry;
+	CLEANUP(buf_free) struct buf entry = {0};
 	enum code rc = wire_entry_stamp(r->raw, &time_ms, &proposer, e);
 
-	buf_init(&entry);
 	if (rc == E_OK)
 		rc = wire_signed_entry(
 		    &entry, CA_ADMIN, time_ms, proposer, sent, e);
@@ -49,7 +48,6 @@ static enum code check_record(
 		rc = err_set(e, E_DENIED,
 		    "the log does not show this command as applied at that "
 		    "index");
-	buf_free(&entry);
 	return rc;
 }
 
@@ -57,7 +55,7 @@ static enum code get(struct session *s, uint64_t index, bool witnessed,
     struct ca_proof *p, struct buf *row, struct ca_record *out, struct err *e)
 {
 	char path[60];
-	json_t *o;
+	json_auto_t *o = NULL;
 	enum code rc;
 
 	snprintf(path, sizeof(path), "/v1/proof?index=%llu%s",
@@ -70,7 +68,6 @@ static enum code get(struct session *s, uint64_t index, bool witnessed,
 		rc = check_head(s, &p->head, e);
 	if (rc == E_OK)
 		newest_head_note(s, &p->head.head);
-	json_decref(o);
 	return rc;
 }
 
@@ -93,7 +90,7 @@ enum code session_prove(
 {
 	struct ca_record record;
 	struct ca_proof p;
-	struct buf row = {0};
+	CLEANUP(buf_free) struct buf row = {0};
 	enum code rc = session_proof(s, index, false, &p, &row, &record, e);
 
 	/* A node that this command removed may never get that tree head. */
@@ -102,8 +99,5 @@ enum code session_prove(
 		client_ask_next(s->client);
 		rc = get(s, index, false, &p, &row, &record, e);
 	}
-	if (rc == E_OK)
-		rc = check_record(&record, sent, e);
-	buf_free(&row);
-	return rc;
+	return rc == E_OK ? check_record(&record, sent, e) : rc;
 }

@@ -89,8 +89,8 @@ static enum code suggest_server(
 enum code session_why(struct session *s, enum code rc, struct err *e)
 {
 	const json_t *members;
-	struct buf names = {0};
-	json_t *status = NULL;
+	CLEANUP(buf_free) struct buf names = {0};
+	json_auto_t *status = NULL;
 	size_t missing, voters;
 
 	/* Exhausted: a node refused what it could not have logged. */
@@ -108,7 +108,5 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 		    client_answered(s->client), voters - missing, voters,
 		    (int)names.len, (const char *)names.p,
 		    missing > 1 ? ", or enough of them for a majority" : "");
-	json_decref(status);
-	buf_free(&names);
 	return rc;
 }

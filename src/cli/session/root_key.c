@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text_file.h"
+#include "cli/cleanup.h"
 #include "cli/term/output.h"
 #include "cli/keys/key_uri.h"
 #include "datadir/datadir.h"
@@ -17,14 +18,12 @@
 
 static bool dir_noted(const char *operator_dir, char out[PATH_MAX])
 {
-	struct buf text = {0};
-	bool is =
-	    datadir_get(operator_dir, OPERATOR_KEY_DIR, &text, NULL) == E_OK &&
-	    span_copy(out, PATH_MAX, text_trim(buf_span(&text))) &&
-	    out[0] != '\0';
+	CLEANUP(buf_free) struct buf text = {0};
 
-	buf_free(&text);
-	return is;
+	return datadir_get(operator_dir, OPERATOR_KEY_DIR, &text, NULL) ==
+		   E_OK &&
+	       span_copy(out, PATH_MAX, text_trim(buf_span(&text))) &&
+	       out[0] != '\0';
 }
 
 const char *root_key_dir_given(const struct cli_args *a)
@@ -65,7 +64,7 @@ bool root_key_dir_to_note(
 enum code root_key_catch_up(
     const struct cli_args *a, struct session *s, struct err *e)
 {
-	struct buf root = {0};
+	CLEANUP(buf_free) struct buf root = {0};
 	enum code rc;
 
 	if (!root_key_is_apart(a, s))
@@ -73,17 +72,15 @@ enum code root_key_catch_up(
 	rc = pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &root, e);
 	if (rc == E_OK)
 		rc = root_key_follow(s->key_dir, buf_span(&root), e);
-	buf_free(&root);
 	return rc;
 }
 
 static enum code missing(const char *dir, const char *file, struct err *e)
 {
-	struct buf noted = {0};
+	CLEANUP(buf_free) struct buf noted = {0};
 	enum code rc = datadir_get(dir, OPERATOR_KEY_DIR, &noted, e);
 
 	/* The key may be where that file says. */
-	buf_free(&noted);
 	if (rc != E_OK && rc != E_NOTFOUND)
 		return rc;
 	return err_set(e, E_NOTFOUND, "%s/%s does not exist: %s", dir, file,
@@ -107,13 +104,10 @@ enum code root_key_need(
 static enum code unseal(
     const struct cli_args *a, struct span sealed, EVP_PKEY **out, struct err *e)
 {
-	struct buf pem = {0};
+	CLEANUP(pki_wipe) struct buf pem = {0};
 	enum code rc = passphrase_unseal(a, sealed, &pem, e);
 
-	if (rc == E_OK)
-		rc = pki_key_from_pem(buf_span(&pem), out, e);
-	pki_wipe(&pem);
-	return rc;
+	return rc == E_OK ? pki_key_from_pem(buf_span(&pem), out, e) : rc;
 }
 
 enum code root_key_load(
@@ -136,7 +130,7 @@ static void say(const struct cli_args *a, const char *file, const char *what)
 enum code root_key_open_file(const struct cli_args *a, struct session *s,
     const char *file, const char *what, EVP_PKEY **out, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	const char *dir = root_key_dir(a, s);
 	enum code rc = root_key_catch_up(a, s, e);
 
@@ -151,7 +145,6 @@ enum code root_key_open_file(const struct cli_args *a, struct session *s,
 		if (rc != E_OK)
 			rc = err_wrap(e, rc, "opening %s/%s", dir, file);
 	}
-	buf_free(&text);
 	return rc;
 }
 
@@ -177,7 +170,7 @@ static enum code move(
 
 enum code root_key_follow(const char *dir, struct span root, struct err *e)
 {
-	struct buf pem = {0}, next = {0};
+	CLEANUP(buf_free) struct buf pem = {0}, next = {0};
 	char path[PATH_MAX];
 	enum code rc = datadir_get(dir, NEXT_CERT, &pem, e);
 	bool is;
@@ -185,8 +178,6 @@ enum code root_key_follow(const char *dir, struct span root, struct err *e)
 	if (rc == E_OK)
 		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &next, e);
 	is = rc == E_OK && span_eq(buf_span(&next), root);
-	buf_free(&pem);
-	buf_free(&next);
 	if (!is)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	rc = fs_join(path, sizeof(path), dir, NEXT_KEY, e);
@@ -204,7 +195,7 @@ enum code root_key_follow(const char *dir, struct span root, struct err *e)
 enum code root_key_check(const struct session *s, const struct ca_view *v,
     EVP_PKEY *key, struct err *e)
 {
-	struct buf spki = {0};
+	CLEANUP(buf_free) struct buf spki = {0};
 	enum code rc = pki_key_spki(&spki, key, e);
 
 	if (rc == E_OK && !span_eq(buf_span(&spki), v->root.spki))
@@ -216,7 +207,6 @@ enum code root_key_check(const struct session *s, const struct ca_view *v,
 		    "the directory in which the root was rotated; a restore "
 		    "needs the key of the backup's time",
 		    s->key_dir);
-	buf_free(&spki);
 	return rc;
 }
 
@@ -259,12 +249,10 @@ enum code root_key_open(const struct cli_args *a, struct session *s,
 enum code root_key_check_dir(
     const struct cli_args *a, struct session *s, struct err *e)
 {
-	EVP_PKEY *key = NULL;
-	enum code rc =
-	    root_key_is_apart(a, s) ? root_key_open(a, s, NULL, &key, e) : E_OK;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 
-	EVP_PKEY_free(key);
-	return rc;
+	return root_key_is_apart(a, s) ? root_key_open(a, s, NULL, &key, e)
+				       : E_OK;
 }
 
 /* ---- The root's CRL ---- */

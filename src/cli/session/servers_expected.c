@@ -27,7 +27,7 @@ void servers_expected_add(
 {
 	for (size_t i = 0; i < n && !s->unkept; i++) {
 		const struct ca_node *node = ca_admitted_by(&commands[i]);
-		struct buf text = {0};
+		CLEANUP(buf_free) struct buf text = {0};
 		char name[300];
 		enum code rc;
 
@@ -41,17 +41,15 @@ void servers_expected_add(
 		if (rc == E_OK || rc == E_NOTFOUND)
 			(void)!datadir_put(
 			    s->dir, FILE_NAME, buf_span(&text), 0644, NULL);
-		buf_free(&text);
 	}
 }
 
 static bool answers(struct client *c, size_t server, void *arg)
 {
 	bool *up = (bool *)arg + server;
-	json_t *head;
+	json_auto_t *head = NULL;
 
 	*up = client_get_json(c, "/v1/head", &head, NULL) == E_OK;
-	json_decref(head);
 	return *up;
 }
 
@@ -62,7 +60,7 @@ void servers_expected_try(struct session *s)
 	    .head_start_ms = SURVEY_HEAD_START_MS,
 	    .ask = answers,
 	    .arg = up};
-	struct buf text = {0}, listed = {0};
+	CLEANUP(buf_free) struct buf text = {0}, listed = {0};
 	struct span rest = read_file(s, &text), one;
 	size_t n = s->servers_n;
 
@@ -81,8 +79,6 @@ void servers_expected_try(struct session *s)
 			s->servers[s->servers_n++] = s->servers[i];
 		else
 			free(s->servers[i]);
-	buf_free(&text);
-	buf_free(&listed);
 }
 
 static bool has_expired(const struct session *s)
@@ -98,7 +94,7 @@ static bool has_expired(const struct session *s)
 
 void servers_expected_prune(const struct session *s, const struct ca_view *v)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	struct span rest = read_file(s, &text), one;
 	bool waits = false;
 
@@ -106,5 +102,4 @@ void servers_expected_prune(const struct session *s, const struct ca_view *v)
 		waits |= !servers_is_member(v, one);
 	if (text.len > 0 && (!waits || has_expired(s)))
 		(void)!datadir_drop(s->dir, FILE_NAME, NULL);
-	buf_free(&text);
 }

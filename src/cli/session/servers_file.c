@@ -16,6 +16,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "cli/cleanup.h"
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
@@ -26,14 +27,12 @@
 
 void servers_file_read(const struct session *s, struct buf *out)
 {
-	struct buf raw = {0}, text = {0};
+	CLEANUP(buf_free) struct buf raw = {0}, text = {0};
 
 	if (s->dir[0] != '\0' &&
 	    datadir_get(s->dir, FILE_NAME, &raw, NULL) == E_OK &&
 	    text_decode(&text, FILE_NAME, buf_span(&raw), NULL) == E_OK)
 		buf_add_span(out, buf_span(&text));
-	buf_free(&raw);
-	buf_free(&text);
 }
 
 static bool is_gap(uint8_t c)
@@ -137,7 +136,7 @@ static bool write_file(const struct session *s, const struct buf *list)
 
 void servers_file_add(const struct session *s, const char *server)
 {
-	struct buf list = {0};
+	CLEANUP(buf_free) struct buf list = {0};
 
 	servers_file_read(s, &list);
 	if (list.len > 0 && !servers_has(buf_span(&list), span_str(server)) &&
@@ -146,7 +145,6 @@ void servers_file_add(const struct session *s, const char *server)
 		    list.p[list.len - 1] == '\n' ? "" : "\n", server);
 		(void)write_file(s, &list);
 	}
-	buf_free(&list);
 }
 
 /* ---- Following the log ---- */
@@ -209,11 +207,10 @@ static void note_history(struct lines *l, const struct ca *ca)
 	struct ca_trust_entry t = {0};
 
 	while (en != NULL && ca_trust_next(ca, t.index, &t, NULL) == E_OK) {
-		struct wire_memory *mem = NULL;
+		CLEANUP(wire_freep) struct wire_memory *mem = NULL;
 
 		if (wire_entry_decode(t.raw, en, &mem, NULL) == E_OK)
 			note_entry(l, en);
-		wire_free(mem);
 	}
 	free(en);
 }
@@ -259,21 +256,19 @@ static bool was_listed(struct span seen, const struct ca_node *n)
 
 bool servers_file_saw_node(const struct session *s, const char *server)
 {
-	struct buf seen = {0};
-	bool saw =
-	    datadir_get(s->dir, OPERATOR_SERVERS_SEEN, &seen, NULL) == E_OK &&
-	    has_keys(buf_span(&seen)) &&
-	    servers_has(buf_span(&seen), span_str(server));
+	CLEANUP(buf_free) struct buf seen = {0};
 
-	buf_free(&seen);
-	return saw;
+	return datadir_get(s->dir, OPERATOR_SERVERS_SEEN, &seen, NULL) ==
+		   E_OK &&
+	       has_keys(buf_span(&seen)) &&
+	       servers_has(buf_span(&seen), span_str(server));
 }
 
 static void note_seen(const struct session *s, const struct lines *l)
 {
 	struct span old = has_keys(l->seen) ? l->seen : SPAN_EMPTY;
 	char key[KEY_DIGITS + 1];
-	struct buf seen = {0};
+	CLEANUP(buf_free) struct buf seen = {0};
 
 	buf_add_span(&seen, old);
 	for (size_t i = 0; i < l->v->nodes_n; i++) {
@@ -289,7 +284,6 @@ static void note_seen(const struct session *s, const struct lines *l)
 	if (!seen.failed && seen.len > old.len)
 		(void)!datadir_put(
 		    s->dir, OPERATOR_SERVERS_SEEN, buf_span(&seen), 0644, NULL);
-	buf_free(&seen);
 }
 
 /* True: it was not listed. */
@@ -335,7 +329,8 @@ static bool rewrite(
 void servers_file_follow(
     const struct session *s, const struct ca_view *v, bool confirmed)
 {
-	struct buf text = {0}, list = {0}, seen = {0};
+	CLEANUP(buf_free) struct buf text = {0}, list = {0};
+	CLEANUP(buf_free) struct buf seen = {0};
 	struct lines l = {.v = v, .confirmed = confirmed};
 	struct span rest, server;
 	bool moved = false, kept;
@@ -344,7 +339,6 @@ void servers_file_follow(
 	if (datadir_get(s->dir, OPERATOR_SERVERS_SEEN, &seen, NULL) == E_OK)
 		l.seen = buf_span(&seen);
 	else if (datadir_has(s->dir, OPERATOR_SERVERS_SEEN)) {
-		buf_free(&seen);
 		return; /* a later command follows */
 	}
 	servers_file_read(s, &text);
@@ -362,7 +356,4 @@ void servers_file_follow(
 		output_text(s->err, s->dir);
 		fputs("/" FILE_NAME "\n", s->err);
 	}
-	buf_free(&seen);
-	buf_free(&text);
-	buf_free(&list);
 }

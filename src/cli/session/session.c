@@ -98,7 +98,7 @@ static enum code find_dir(
 static enum code read_key(
     const char *dir, bool mounted, EVP_PKEY **out, struct err *e)
 {
-	struct buf file = {0};
+	CLEANUP(pki_wipe) struct buf file = {0};
 	enum code rc =
 	    mounted ? datadir_get_group_private(dir, "operator.key", &file, e)
 		    : datadir_get_private(dir, "operator.key", &file, e);
@@ -107,7 +107,6 @@ static enum code read_key(
 		rc = key_uri_is(buf_span(&file))
 			 ? key_uri_open_operator(buf_span(&file), out, e)
 			 : pki_key_from_pem(buf_span(&file), out, e);
-	pki_wipe(&file);
 	return rc;
 }
 
@@ -189,7 +188,7 @@ static enum code find_servers(
     struct session *s, const struct cli_args *a, struct err *e)
 {
 	const char *list = cli_value(a, "--server");
-	struct buf raw = {0}, text;
+	CLEANUP(buf_free) struct buf raw = {0}, text = {0};
 	enum code rc;
 
 	if (list == NULL)
@@ -199,18 +198,13 @@ static enum code find_servers(
 	if (s->dir[0] == '\0')
 		return E_OK; /* client_open says what to do */
 	s->listed = true;
-	buf_init(&text);
 	rc = datadir_get(s->dir, "servers", &raw, e);
 	if (rc == E_OK || rc == E_NOTFOUND)
 		rc = text_decode(&text, "servers", buf_span(&raw), e);
-	buf_free(&raw);
 	buf_add_u8(&text, 0);
 	if (rc == E_OK)
 		rc = buf_check(&text, e);
-	if (rc == E_OK)
-		rc = add_servers(s, (const char *)text.p, e);
-	buf_free(&text);
-	return rc;
+	return rc == E_OK ? add_servers(s, (const char *)text.p, e) : rc;
 }
 
 /* ---- Opening and closing ---- */
@@ -346,14 +340,13 @@ enum code session_use(
 void session_sign_in(struct session *s)
 {
 	const char *server = client_answered(s->client);
-	struct buf file = {0};
+	CLEANUP(pki_wipe) struct buf file = {0};
 
 	if (s->listed && !s->pinned && cli_value(s->args, "--root") == NULL &&
 	    datadir_get_private(s->dir, "operator.key", &file, NULL) == E_OK &&
 	    datadir_get(s->dir, "operator.pem", &s->cert_pem, NULL) == E_OK &&
 	    pki_key_from_pem(buf_span(&file), &s->key, NULL) == E_OK)
 		(void)!session_use(s, &server, 1, NULL);
-	pki_wipe(&file);
 }
 
 const char *session_consistency(const struct session *s)

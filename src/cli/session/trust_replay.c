@@ -61,10 +61,9 @@ static void forget(struct session *s)
 static enum code load(struct session *s, struct err *e)
 {
 	char path[PATH_MAX];
-	struct buf text;
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = fs_join(path, sizeof(path), s->dir, SESSION_TRUST, e);
 
-	buf_init(&text);
 	if (rc == E_OK)
 		rc = fs_read(path, CLIENT_BODY_MAX, &text, e);
 	if (rc == E_OK) {
@@ -76,7 +75,6 @@ static enum code load(struct session *s, struct err *e)
 			    "again), or was written by quorate 0.x",
 			    path);
 	}
-	buf_free(&text);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -230,20 +228,17 @@ static enum code check_root_der(
 enum code trust_check_root(
     const struct ca_view *v, struct span root_pem, struct err *e)
 {
-	struct buf der = {0};
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc = pki_pem_first(root_pem, "CERTIFICATE", &der, e);
 
-	if (rc == E_OK)
-		rc = check_root_der(v, buf_span(&der), e);
-	buf_free(&der);
-	return rc;
+	return rc == E_OK ? check_root_der(v, buf_span(&der), e) : rc;
 }
 
 enum code trust_check_root_file(
     const struct ca_view *v, const char *path, struct err *e)
 {
 	const struct certfile_item *it = NULL;
-	struct certfile f = {0};
+	CLEANUP(certfile_free) struct certfile f = {0};
 	enum code rc = certfile_read(&f, path, CERTFILE_SMALL, e);
 
 	if (rc == E_OK && (rc = certfile_need(&f, CERTFILE_CERT, e)) == E_OK) {
@@ -251,7 +246,6 @@ enum code trust_check_root_file(
 		       (rc = check_root_der(v, it->der, e)) != E_OK)
 			err_wrap(e, rc, "%s", path);
 	}
-	certfile_free(&f);
 	return rc;
 }
 
@@ -262,12 +256,12 @@ static enum code keep_root(
 {
 	static const char end[] = "-----END CERTIFICATE-----\n";
 	struct span had = buf_span(&s->root_pem);
-	struct buf der = {0}, pem = {0};
+	CLEANUP(buf_free) struct buf der = {0};
+	struct buf pem = {0};
 	const uint8_t *rest;
 	enum code rc = pki_pem_first(had, "CERTIFICATE", &der, e);
 	bool same = rc == E_OK && span_eq(buf_span(&der), v->root_cert);
 
-	buf_free(&der);
 	if (rc != E_OK || same || s->key == NULL)
 		return rc;
 	rest = memmem(had.p, had.len, end, sizeof(end) - 1);
@@ -315,7 +309,7 @@ static enum code read_trust(
     struct session *s, const struct ca_view **out, struct err *e)
 {
 	struct ca_signed_head is;
-	json_t *head = NULL;
+	json_auto_t *head = NULL;
 	enum code rc = E_OK;
 	bool vouched;
 
@@ -350,7 +344,6 @@ static enum code read_trust(
 		if (s->following && root_will_change(*out))
 			rc = keep(s, *out, head, e);
 	}
-	json_decref(head);
 	return rc;
 }
 

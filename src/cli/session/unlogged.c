@@ -14,8 +14,8 @@ static bool has_journal(const struct session *s)
 static enum code get_page(struct session *s, struct span filter, uint64_t most,
     uint64_t *at, json_t *all, struct err *e)
 {
-	struct buf path = {0};
-	json_t *o = NULL;
+	CLEANUP(buf_free) struct buf path = {0};
+	json_auto_t *o = NULL;
 	uint64_t next;
 	enum code rc;
 
@@ -35,8 +35,6 @@ static enum code get_page(struct session *s, struct span filter, uint64_t most,
 		    client_answered(s->client));
 	next = output_number(o, "next");
 	*at = next > *at ? next : 0;
-	json_decref(o);
-	buf_free(&path);
 	return rc;
 }
 

@@ -34,7 +34,8 @@ static void add_own_end(json_t *o, const struct session *s)
 /* As health_of() takes it, with the `pods` that are probably still running. */
 static json_t *cut_off_json(const json_t *stranded)
 {
-	json_t *pods = json_array(), *workloads = json_object(), *row, *o;
+	json_auto_t *pods = json_array(), *workloads = json_object();
+	json_t *row;
 	json_t *replaced = json_array();
 	const char *until = "";
 	bool lack_root = true;
@@ -52,14 +53,11 @@ static json_t *cut_off_json(const json_t *stranded)
 		if (strcmp(output_string(row, "until"), until) > 0)
 			until = output_string(row, "until");
 	}
-	o = json_pack("{s:I, s:s, s:s, s:b, s:O, s:o}", "workloads",
+	return json_pack("{s:I, s:s, s:s, s:b, s:O, s:o}", "workloads",
 	    (json_int_t)json_object_size(workloads), "first",
 	    output_string(json_array_get(pods, 0), "workload"), "until", until,
-	    "all_lack_root", lack_root && json_array_size(pods) > 0, "pods", pods,
-	    "probably_replaced", replaced);
-	json_decref(workloads);
-	json_decref(pods);
-	return o;
+	    "all_lack_root", lack_root && json_array_size(pods) > 0, "pods",
+	    pods, "probably_replaced", replaced);
 }
 
 static void add_unknown(json_t *o, const char *what, struct err *why)
@@ -134,7 +132,7 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 	struct client_answer answer;
 	bool all = cli_flag(a, "--all") || cli_flag(a, "--verbose") ||
 		   !terminal_is(a->out);
-	json_t *o = NULL, *judged = NULL;
+	json_auto_t *o = NULL, *judged = NULL;
 	enum code rc = current_get(s, "/v1/status", &answer, e);
 
 	if (rc == E_OK)
@@ -159,8 +157,6 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 		print_rates(a->out, o, last);
 	if (rc == E_OK && a->form != FORM_JSON)
 		status_print(a->out, judged, all);
-	json_decref(judged);
-	json_decref(o);
 	return rc;
 }
 

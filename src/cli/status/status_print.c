@@ -196,7 +196,7 @@ static void print_warnings(FILE *f, const json_t *warnings)
 
 static void print_sentence(FILE *f, const char *prefix, const char *text)
 {
-	struct buf line = {0};
+	CLEANUP(buf_free) struct buf line = {0};
 
 	buf_add_str(&line, prefix);
 	look_add_text(&line, text);
@@ -205,7 +205,6 @@ static void print_sentence(FILE *f, const char *prefix, const char *text)
 	else if (!line.failed)
 		(void)fputs((const char *)line.p, f);
 	(void)fputc('\n', f);
-	buf_free(&line);
 }
 
 static void print_verdict(FILE *f, const json_t *health)
@@ -271,7 +270,7 @@ static void print_root_removed(FILE *f, const json_t *o)
 
 static void print_pods(FILE *f, const json_t *rows, bool all)
 {
-	json_t *shown = json_array();
+	json_auto_t *shown = json_array();
 	size_t n = json_array_size(rows);
 
 	for (size_t i = 0; i < n && (all || i < PODS_SHOWN); i++)
@@ -284,7 +283,6 @@ static void print_pods(FILE *f, const json_t *rows, bool all)
 	}
 	if (json_array_size(shown) < n)
 		(void)fprintf(f, "--all lists %zu more.\n", n - PODS_SHOWN);
-	json_decref(shown);
 }
 
 /* The verdict may have named the only one. */
@@ -364,7 +362,8 @@ static void print_all(FILE *f, const json_t *o)
 
 static void print_brief(FILE *f, const json_t *o)
 {
-	json_t *current = json_array(), *m;
+	json_auto_t *current = json_array();
+	json_t *m;
 	char backup[MINUTE_SIZE];
 	size_t i;
 
@@ -374,7 +373,6 @@ static void print_brief(FILE *f, const json_t *o)
 			(void)json_array_append(current, m);
 	}
 	print_table(f, current, brief_members);
-	json_decref(current);
 	(void)minute_text(backup, output_string(o, "last_backup"));
 	(void)fprintf(f, "\nLast backup: %s. For more, add --all.\n",
 	    backup[0] != '\0' ? backup

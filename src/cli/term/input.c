@@ -29,13 +29,10 @@ enum code input_items(const struct cli_args *a, const char *path,
 enum code input_roots(
     const struct cli_args *a, const char *path, struct buf *pem, struct err *e)
 {
-	struct certfile f = {0};
+	CLEANUP(certfile_free) struct certfile f = {0};
 	enum code rc = input_items(a, path, CERTFILE_CERT, 0, &f, e);
 
-	if (rc == E_OK)
-		rc = certfile_pem(pem, &f, CERTFILE_CERT, e);
-	certfile_free(&f);
-	return rc;
+	return rc == E_OK ? certfile_pem(pem, &f, CERTFILE_CERT, e) : rc;
 }
 
 /* OpenSSL writes a key in the form in which it was read, unless told. */
@@ -85,7 +82,7 @@ enum code input_public_key(const struct cli_args *a, const char *option,
 
 enum code input_leaf(const char *path, struct buf *der, struct err *e)
 {
-	struct certfile f = {0};
+	CLEANUP(certfile_free) struct certfile f = {0};
 	struct span leaf = SPAN_EMPTY;
 	enum code rc = certfile_read(&f, path, CERTFILE_SMALL, e);
 
@@ -93,7 +90,6 @@ enum code input_leaf(const char *path, struct buf *der, struct err *e)
 		rc = certfile_leaf(&f, &leaf, e);
 	if (rc == E_OK && !buf_add_span(der, leaf))
 		rc = err_nomem(e);
-	certfile_free(&f);
 	return rc;
 }
 

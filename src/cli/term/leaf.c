@@ -6,6 +6,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/text.h"
+#include "cli/cleanup.h"
 #include "json/json.h"
 #include "pki/pki.h"
 #include "pki/x509/decode.h"
@@ -55,7 +56,7 @@ static void read_identity(struct leaf *out, const X509 *x)
 
 enum code leaf_read_der(struct span cert, struct leaf *out, struct err *e)
 {
-	X509 *x = pki_cert_decode(cert);
+	CLEANUP(X509_freep) X509 *x = pki_cert_decode(cert);
 
 	if (x == NULL)
 		return err_set(e, E_INVAL, "not a certificate");
@@ -65,19 +66,14 @@ enum code leaf_read_der(struct span cert, struct leaf *out, struct err *e)
 	out->not_after_s = read_time(out->not_after, X509_get0_notAfter(x));
 	X509_NAME_oneline(
 	    X509_get_issuer_name(x), out->issuer, (int)sizeof(out->issuer));
-	X509_free(x);
 	return E_OK;
 }
 
 enum code leaf_read(struct span chain, struct leaf *out, struct err *e)
 {
-	struct buf der;
+	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc;
 
-	buf_init(&der);
 	rc = pki_pem_first(chain, "CERTIFICATE", &der, e);
-	if (rc == E_OK)
-		rc = leaf_read_der(buf_span(&der), out, e);
-	buf_free(&der);
-	return rc;
+	return rc == E_OK ? leaf_read_der(buf_span(&der), out, e) : rc;
 }

@@ -37,9 +37,8 @@ struct layout {
 static size_t width_of(FILE *f, const json_t *rows, const struct column *c)
 {
 	size_t width = strlen(headings_for(f, c->title));
-	struct buf cell;
+	CLEANUP(buf_free) struct buf cell = {0};
 
-	buf_init(&cell);
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		buf_clear(&cell);
 		look_add(&cell, field_of(json_array_get(rows, i), c->field),
@@ -47,7 +46,6 @@ static size_t width_of(FILE *f, const json_t *rows, const struct column *c)
 		if (unicode_width(buf_span(&cell)) > width)
 			width = unicode_width(buf_span(&cell));
 	}
-	buf_free(&cell);
 	return width;
 }
 
@@ -131,10 +129,9 @@ static void print_cell(FILE *f, const struct layout *l, size_t at, size_t c,
 /* row NULL: the titles. */
 static void print_row(FILE *f, const struct layout *l, const json_t *row)
 {
-	struct buf cell;
+	CLEANUP(buf_free) struct buf cell = {0};
 	size_t at = 0;
 
-	buf_init(&cell);
 	for (size_t c = 0; c < l->n; c++) {
 		const struct column *k = l->columns[c];
 
@@ -147,7 +144,6 @@ static void print_row(FILE *f, const struct layout *l, const json_t *row)
 		    row == NULL ? INK_TITLE : ink_of(&cell, k->look));
 		at += l->widths[c] + GAP;
 	}
-	buf_free(&cell);
 }
 
 void output_table(FILE *f, const json_t *rows, const struct column *columns)
@@ -164,9 +160,8 @@ void output_fields(FILE *f, const json_t *o, const struct column *columns)
 {
 	struct layout l = {.n = 1, .room = terminal_room(f)};
 	size_t width = 0;
-	struct buf cell;
+	CLEANUP(buf_free) struct buf cell = {0};
 
-	buf_init(&cell);
 	for (const struct column *c = columns; c->title != NULL; c++)
 		if (strlen(headings_for(f, c->title)) > width)
 			width = strlen(headings_for(f, c->title));
@@ -177,18 +172,15 @@ void output_fields(FILE *f, const json_t *o, const struct column *columns)
 		print_cell(
 		    f, &l, width + GAP, 0, &cell, ink_of(&cell, c->look));
 	}
-	buf_free(&cell);
 }
 
 void output_text(FILE *f, const char *s)
 {
-	struct buf text;
+	CLEANUP(buf_free) struct buf text = {0};
 
-	buf_init(&text);
 	look_add_text(&text, s);
 	fprintf(
 	    f, "%.*s", (int)text.len, text.len > 0 ? (const char *)text.p : "");
-	buf_free(&text);
 }
 
 void output_lines(FILE *f, const char *s)
@@ -209,7 +201,7 @@ static json_t *warned; /* {"STREAM LINE": true} */
 
 static void warn_once(FILE *f, struct span line)
 {
-	json_t *key = json_sprintf("%p %.*s", (void *)f, SPAN_ARG(line));
+	json_auto_t *key = json_sprintf("%p %.*s", (void *)f, SPAN_ARG(line));
 	const char *name = json_string_value(key);
 
 	if (warned == NULL)
@@ -217,7 +209,6 @@ static void warn_once(FILE *f, struct span line)
 	if (json_object_get(warned, name) == NULL)
 		(void)fprintf(f, "%.*s\n", SPAN_ARG(line));
 	(void)json_object_set_new(warned, name, json_true());
-	json_decref(key);
 }
 
 void output_warnings(FILE *f, struct span lines)
@@ -232,13 +223,12 @@ void output_warnings(FILE *f, struct span lines)
 
 void output_clauses(FILE *f, struct span lines)
 {
-	struct buf all = {0};
+	CLEANUP(buf_free) struct buf all = {0};
 	struct span line;
 
 	while (span_line(&lines, &line))
 		buf_printf(&all, "Warning: %.*s.\n", SPAN_ARG(line));
 	output_warnings(f, buf_span(&all));
-	buf_free(&all);
 }
 
 static struct {
@@ -304,15 +294,12 @@ enum code output_pack(
     const struct cli_args *a, struct err *e, const char *fmt, ...)
 {
 	va_list ap;
-	json_t *o;
-	enum code rc;
+	json_auto_t *o = NULL;
 
 	va_start(ap, fmt);
 	o = json_vpack_ex(NULL, 0, fmt, ap);
 	va_end(ap);
-	rc = output_json(a->out, o, e);
-	json_decref(o);
-	return rc;
+	return output_json(a->out, o, e);
 }
 
 enum code output_list(const struct cli_args *a, const json_t *rows,
@@ -340,8 +327,7 @@ enum code output_document(
     const struct cli_args *a, struct span text, struct err *e)
 {
 	const char *file = cli_value(a, "--out");
-	json_t *o;
-	enum code rc;
+	json_auto_t *o = NULL;
 
 	if (file != NULL)
 		return fs_write(file, text, 0644, e);
@@ -352,9 +338,7 @@ enum code output_document(
 	o = json_loadb((const char *)text.p, text.len, 0, NULL);
 	if (o == NULL)
 		return output_pack(a, e, "{s:s%}", "pem", text.p, text.len);
-	rc = output_json(a->out, o, e);
-	json_decref(o);
-	return rc;
+	return output_json(a->out, o, e);
 }
 
 const char *output_string(const json_t *o, const char *name)

@@ -21,7 +21,7 @@ enum code output_csv_form(struct cli_args *a, bool pem, struct err *e)
 enum code output_csv_rows(
     struct output_csv *csv, const json_t *rows, struct err *e)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc;
 
 	if (!csv->begun)
@@ -33,6 +33,5 @@ enum code output_csv_rows(
 	    fwrite(text.p, 1, text.len, csv->f) != text.len)
 		rc = err_set(
 		    e, E_IO, "cannot write the CSV: %s", strerror(errno));
-	buf_free(&text);
 	return rc;
 }

@@ -9,12 +9,11 @@
  * dash has no $'...', but a command substitution would drop a newline. */
 static size_t add_quoted(struct buf *b, struct span text)
 {
-	struct buf escaped = {0};
+	CLEANUP(buf_free) struct buf escaped = {0};
 	uint32_t c;
 	size_t n =
 	    control_escape(&escaped, text) == 0 ? utf8_read(text, &c) : 0;
 
-	buf_free(&escaped);
 	if (text.p[0] == '\'')
 		buf_add_str(b, "'\\''");
 	else if (text.p[0] == '\n')
@@ -43,12 +42,11 @@ void shell_word(struct buf *b, const char *word)
 
 const char *shell_word_text(char out[SHELL_WORD_MAX], const char *word)
 {
-	struct buf b = {0};
+	CLEANUP(buf_free) struct buf b = {0};
 	bool fits;
 
 	shell_word(&b, word);
 	fits = !b.failed && span_copy(out, SHELL_WORD_MAX, buf_span(&b));
-	buf_free(&b);
 	return fits ? out : "...";
 }
 

@@ -85,7 +85,7 @@ unsigned wait_spent_s(const struct wait *w)
 
 /* ---- Ctrl-C ---- */
 
-static const char *_Atomic awaited; /* NULL: nothing is */
+static const char *_Atomic awaited;
 
 static void put(const char *text)
 {
@@ -95,25 +95,20 @@ static void put(const char *text)
 /* The command still ends by the signal, as a shell expects. */
 static void on_interrupt(int number)
 {
-	const char *what = awaited;
-
-	if (what != NULL) {
-		put("\nquorate: interrupted while waiting for ");
-		put(what);
-		put(". Nothing was undone: see quorate status.\n");
-	}
+	put("\nquorate: interrupted while waiting for ");
+	put(awaited);
+	put(". Nothing was undone: see quorate status.\n");
 	(void)raise(number);
 }
 
-/* A command that ignores or handles the signal keeps doing so. */
-static void catch_interrupt(const char *what)
+/* A command that ignores or handles the signal itself keeps doing so. */
+static void swap_handler(void (*from)(int), void (*to)(int))
 {
 	struct sigaction had,
-	    ours = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
+	    next = {.sa_handler = to, .sa_flags = (int)SA_RESETHAND};
 
-	awaited = what;
-	if (sigaction(SIGINT, NULL, &had) == 0 && had.sa_handler == SIG_DFL)
-		(void)sigaction(SIGINT, &ours, NULL);
+	if (sigaction(SIGINT, NULL, &had) == 0 && had.sa_handler == from)
+		(void)sigaction(SIGINT, &next, NULL);
 }
 
 /* ---- The loop ---- */
@@ -132,7 +127,8 @@ static void show(struct wait *w, uint64_t now_ms)
 	else
 		(void)snprintf(text, sizeof(text), "Waiting for %s", w->what);
 	w->shown = true;
-	catch_interrupt(w->what);
+	awaited = w->what;
+	swap_handler(SIG_DFL, on_interrupt);
 	terminal_waits(text);
 	if (left == 0 || w->log == NULL || terminal_is(w->log) ||
 	    now_ms - w->told_ms < TELL_MS)
@@ -182,6 +178,6 @@ void wait_end(struct wait *w)
 {
 	if (!w->shown)
 		return;
-	awaited = NULL;
+	swap_handler(on_interrupt, SIG_DFL);
 	terminal_waited();
 }

@@ -38,11 +38,12 @@ must "which stops" node_stop south
 interrupted() { # argument of quorate...
 	local rc=0
 	env --default-signal=INT quorate "$@" >interrupted 2>&1 &
-	wait_for 20 catches_interrupt $! && kill -INT $!
+	wait_for 20 stays 3 catches_interrupt $! && kill -INT $!
 	wait $! || rc=$?
 	cat interrupted
 	return $rc
 }
+# Only during a wait.  The earlier ones are shorter than three seconds.
 catches_interrupt() { # process
 	((0x$(awk '$1 == "SigCgt:" { print $2 }' "/proc/$1/status") & 2))
 }

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "cli/change/change.h"
 #include "cli/change/everywhere.h"
+#include "cli/cleanup.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
@@ -59,7 +60,7 @@ static enum code take_key(struct delegation *d, struct err *e)
 static enum code read_key(
     struct delegation *d, const char *secret, struct err *e)
 {
-	json_t *o;
+	json_auto_t *o = NULL;
 	enum code rc = kubectl_get(&d->istio, "secret", secret, &o, e);
 
 	if (rc != E_OK)
@@ -67,15 +68,12 @@ static enum code read_key(
 	rc = json_base64_take(json_object_get(o, "data"), KEY_FILE, &d->pem, e);
 	if (rc == E_OK)
 		rc = pki_key_from_pem(buf_span(&d->pem), &d->key, e);
-	if (rc == E_OK)
-		rc = take_key(d, e);
-	json_decref(o);
-	return rc;
+	return rc == E_OK ? take_key(d, e) : rc;
 }
 
 static enum code make_key(struct delegation *d, struct err *e)
 {
-	json_t *texts;
+	json_auto_t *texts = NULL;
 	enum code rc = pki_key_new(CA_KEY_P256, &d->key, e);
 
 	if (rc == E_OK)
@@ -85,10 +83,8 @@ static enum code make_key(struct delegation *d, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	texts = json_pack("{s:s%}", KEY_FILE, d->pem.p, d->pem.len);
-	rc = texts == NULL ? err_nomem(e)
-			   : kubectl_put_secret(&d->istio, NEXT, texts, e);
-	json_decref(texts);
-	return rc;
+	return texts == NULL ? err_nomem(e)
+			     : kubectl_put_secret(&d->istio, NEXT, texts, e);
 }
 
 /* Its issuer; NULL: the log has none yet. */
@@ -162,7 +158,7 @@ static enum code sign(struct delegation *d, const struct ca_view *v,
 	uint64_t life_s =
 	    issuer_plan_life_s(&plan, plan.from_s, v->policy.delegated_ttl_s);
 	char what[300], servers[300];
-	EVP_PKEY *root = NULL;
+	CLEANUP(EVP_PKEY_freep) EVP_PKEY *root = NULL;
 	enum code rc = issuer_plan_check(&plan, e);
 
 	snprintf(servers, sizeof(servers), "%s.svc", d->istio.ns);
@@ -180,7 +176,6 @@ static enum code sign(struct delegation *d, const struct ca_view *v,
 		    cert, &plan, buf_span(&d->spki), plan.from_s, life_s, e);
 	if (rc == E_OK)
 		rc = pki_crl_for_life(crl, d->key, buf_span(cert), e);
-	EVP_PKEY_free(root);
 	return rc;
 }
 
@@ -188,7 +183,7 @@ static enum code enter(
     struct delegation *d, const struct ca_view *v, struct err *e)
 {
 	struct ca_admin *c = d->s->change->commands;
-	struct buf cert = {0}, crl = {0};
+	CLEANUP(buf_free) struct buf cert = {0}, crl = {0};
 	enum code rc = sign(d, v, &cert, &crl, e);
 
 	c->kind = CA_ADMIN_DELEGATE;
@@ -196,11 +191,7 @@ static enum code enter(
 	c->u.delegate.cluster = span_str(d->node.config.cluster);
 	c->u.delegate.crl_signature = buf_span(&crl);
 	d->s->change->repeats = true;
-	if (rc == E_OK)
-		rc = session_submit(d->s, c, 1, LOOK, NULL, e);
-	buf_free(&cert);
-	buf_free(&crl);
-	return rc;
+	return rc == E_OK ? session_submit(d->s, c, 1, LOOK, NULL, e) : rc;
 }
 
 /* ---- Its CRL goes ahead ---- */
@@ -259,8 +250,9 @@ static enum code hand_over(struct delegation *d, const struct ca_view *v,
     const struct ca_issuer *is, struct err *e)
 {
 	struct pki_chain above = {0};
-	struct buf cert = {0}, chain = {0}, roots = {0};
-	json_t *texts = NULL;
+	CLEANUP(buf_free) struct buf cert = {0}, chain = {0};
+	CLEANUP(buf_free) struct buf roots = {0};
+	json_auto_t *texts = NULL;
 	enum code rc = pki_pem_add(&cert, "CERTIFICATE", is->cert, e);
 
 	if (v->upstream.certs_n > 0)
@@ -281,13 +273,7 @@ static enum code hand_over(struct delegation *d, const struct ca_view *v,
 			 ? err_nomem(e)
 			 : kubectl_put_secret(&d->istio, SECRET, texts, e);
 	}
-	if (rc == E_OK)
-		rc = kubectl_drop_secret(&d->istio, NEXT, e);
-	json_decref(texts);
-	buf_free(&cert);
-	buf_free(&chain);
-	buf_free(&roots);
-	return rc;
+	return rc == E_OK ? kubectl_drop_secret(&d->istio, NEXT, e) : rc;
 }
 
 static enum code print_done(

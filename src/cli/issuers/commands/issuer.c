@@ -77,7 +77,7 @@ static enum code add_limits(json_t *issuers, struct err *e)
 
 	for (size_t i = 0; rc == E_OK && i < json_array_size(issuers); i++) {
 		json_t *row = json_array_get(issuers, i);
-		struct buf cert = {0}, text = {0};
+		CLEANUP(buf_free) struct buf cert = {0}, text = {0};
 
 		if (strcmp(output_string(row, "class"), "shared") != 0)
 			continue;
@@ -86,8 +86,6 @@ static enum code add_limits(json_t *issuers, struct err *e)
 			json_set(row, "limits", json_span(buf_span(&text)));
 			rc = buf_check(&text, e);
 		}
-		buf_free(&cert);
-		buf_free(&text);
 	}
 	return rc;
 }

@@ -105,7 +105,7 @@ static enum code preview(struct cli_args *a, struct session *s,
 	bool dry = cli_flag(a, "--dry-run");
 	size_t n = json_array_size(rows);
 	struct ca_admin *all = calloc(n + 1, sizeof(*all));
-	struct cutoff c = {0};
+	CLEANUP(cutoff_free) struct cutoff c = {0};
 	enum code rc = E_OK;
 
 	if (all == NULL)
@@ -132,7 +132,6 @@ static enum code preview(struct cli_args *a, struct session *s,
 			      "--dry-run.\n",
 			    a->out);
 	}
-	cutoff_free(&c);
 	free(all);
 	return rc;
 }
@@ -161,7 +160,8 @@ static enum code end_all(struct cli_args *a, struct session *s,
 {
 	bool retire = strcmp(state, "retired") == 0;
 	const json_t *row = json_array_get(rows, json_array_size(rows) - 1);
-	struct buf crl = {0}, last[2] = {{0}};
+	CLEANUP(buf_free) struct buf crl = {0};
+	struct buf last[2] = {{0}};
 	uint64_t index = 0;
 	size_t n, before = 0;
 	enum code rc = E_OK;
@@ -188,7 +188,6 @@ static enum code end_all(struct cli_args *a, struct session *s,
 		print_ended(a, rows, state, index);
 	if (rc == E_OK && !retire)
 		unlisted_warn_absent(s);
-	buf_free(&crl);
 	buf_free(&last[0]);
 	buf_free(&last[1]);
 	if (rc != E_OK || a->form != FORM_JSON)
@@ -214,7 +213,8 @@ static enum code end_issuer(
 {
 	const struct ca_view *v;
 	struct session *s;
-	json_t *view, *rows = json_array();
+	json_t *view;
+	json_auto_t *rows = json_array();
 	uint64_t node = 0;
 	enum code rc = issuer_take_node(a, &node, e);
 
@@ -228,7 +228,6 @@ static enum code end_issuer(
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? preview(a, s, rows, e)
 					      : end_all(a, s, rows, state, e);
-	json_decref(rows);
 	return rc;
 }
 

@@ -152,8 +152,9 @@ static enum code find_suspended(const struct order *o, struct err *e)
 static enum code preview_in_json(const struct order *o, struct err *e)
 {
 	const struct ca_suspend *c = &o->command->u.suspend;
-	json_t *nodes = json_array(), *pods = NULL;
-	struct cutoff cost = {0};
+	json_auto_t *nodes = json_array();
+	json_t *pods = NULL;
+	CLEANUP(cutoff_free) struct cutoff cost = {0};
 	enum code rc = cutoff_count(&cost, o->s, o->command, 1, e);
 
 	for (size_t i = 0; i < c->n; i++)
@@ -165,15 +166,13 @@ static enum code preview_in_json(const struct order *o, struct err *e)
 		    (json_int_t)cost.certs, "partial", cost.partial, "holders",
 		    cost.holders, "pods", pods, "descendants",
 		    cutoff_descendants_json(&cost));
-	json_decref(nodes);
-	cutoff_free(&cost);
 	return rc;
 }
 
 static enum code preview(const struct order *o, struct err *e)
 {
 	const struct ca_view *v;
-	struct buf whose = {0};
+	CLEANUP(buf_free) struct buf whose = {0};
 	FILE *f = o->a->out;
 	enum code rc = session_seen(o->s, &v, e);
 
@@ -184,7 +183,6 @@ static enum code preview(const struct order *o, struct err *e)
 	    "Dry run: nothing is changed. To suspend %.*s, add "
 	    "--yes.\n",
 	    SPAN_ARG(whose));
-	buf_free(&whose);
 	cutoff_tell(f, o->s, o->command, 1);
 	suspension_tell(f, o->s, o->command);
 	return E_OK;

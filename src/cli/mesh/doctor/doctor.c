@@ -9,7 +9,7 @@ static enum code read_options(
 {
 	const char *version = cli_value(a, "--assume-version"), *context;
 	enum code rc = cli_need(a, "--kube-context", &context, e);
-	json_t *row;
+	json_auto_t *row = NULL;
 
 	if (rc == E_OK)
 		rc = cli_form(a, false, e);
@@ -17,7 +17,6 @@ static enum code read_options(
 		return rc;
 	row = json_pack("{s:s}", "istio_version", version);
 	f->assumed_version = mesh_version(row);
-	json_decref(row);
 	if (f->assumed_version == 0)
 		return cli_usage(e,
 		    "--assume-version %s: expected a version of Istio, such "

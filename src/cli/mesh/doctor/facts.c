@@ -174,7 +174,7 @@ typedef json_t *parse_fn(struct span text);
 static json_t *read_as(struct facts *f, const char *what,
     const char *const *words, parse_fn *parse)
 {
-	struct buf text = {0};
+	CLEANUP(buf_free) struct buf text = {0};
 	struct err e = {0};
 	json_t *o = NULL;
 
@@ -184,7 +184,6 @@ static json_t *read_as(struct facts *f, const char *what,
 	}
 	if (o == NULL && what != NULL)
 		mesh_unseen(&f->mesh, what, &e);
-	buf_free(&text);
 	return o;
 }
 
@@ -195,14 +194,12 @@ static json_t *parse_text(struct span text)
 
 static json_t *parse_items(struct span text)
 {
-	json_t *list, *items;
+	json_auto_t *list = NULL;
 
 	if (text.len == 0)
 		return json_array();
 	list = json_loadb((const char *)text.p, text.len, 0, NULL);
-	items = json_incref(json_object_get(list, "items"));
-	json_decref(list);
-	return items;
+	return json_incref(json_object_get(list, "items"));
 }
 
 /* Lines of a name and, optionally, a JSON object. */
@@ -229,7 +226,7 @@ static json_t *parse_names(struct span text)
 /* "NAME BASE64", or nothing if there is no Secret. */
 static json_t *parse_serving(struct span text)
 {
-	struct buf pem = {0};
+	CLEANUP(buf_free) struct buf pem = {0};
 	json_t *o = NULL;
 
 	if (text.len == 0)
@@ -237,7 +234,6 @@ static json_t *parse_serving(struct span text)
 	take_word(&text);
 	if (base64_decode(&pem, text, BASE64_STD, NULL) == E_OK)
 		o = parse_text(buf_span(&pem));
-	buf_free(&pem);
 	return o;
 }
 
@@ -377,8 +373,8 @@ static json_t *read_filtered(struct facts *f, const json_t *filter)
 			     json_object_get(filter, "metadata"), "namespace");
 	json_t *selector = json_object_get(
 	    json_object_get(filter, "spec"), "workloadSelector");
-	json_t *labels = json_object_get(selector, "labels"), *value, *found;
-	struct buf words = {0};
+	json_t *labels = json_object_get(selector, "labels"), *value;
+	CLEANUP(buf_free) struct buf words = {0};
 	char scope[128] = "--field-selector=";
 
 	if (strcmp(ns, f->mesh.kubectl.ns) != 0)
@@ -390,14 +386,12 @@ static json_t *read_filtered(struct facts *f, const json_t *filter)
 	{
 		buf_printf(&words, ",%s=%s", key, output_string(labels, key));
 	}
-	found = !buf_add_u8(&words, 0)
-		    ? NULL
-		    : read_as(f, "the pods that federate",
-			  WORDS("pods", "--all-namespaces", scope,
-			      (const char *)words.p, (PROXY_NAMESPACES)),
-			  parse_names);
-	buf_free(&words);
-	return found;
+	return !buf_add_u8(&words, 0)
+		   ? NULL
+		   : read_as(f, "the pods that federate",
+			 WORDS("pods", "--all-namespaces", scope,
+			     (const char *)words.p, (PROXY_NAMESPACES)),
+			 parse_names);
 }
 
 static void read_federating(struct facts *f)

@@ -176,7 +176,8 @@ bool findings_inherit(
 json_t *findings_find(struct findings *r, struct subject *s,
     const struct check *c, const char *fmt, ...)
 {
-	json_t *message, *finding = NULL;
+	json_auto_t *message = NULL;
+	json_t *finding = NULL;
 	va_list args;
 
 	va_start(args, fmt);
@@ -192,7 +193,6 @@ json_t *findings_find(struct findings *r, struct subject *s,
 			c->name, "severity", severity_words[c->severity],
 			"message", message, "affects", "fix", c->fix,
 			"commands"));
-	json_decref(message);
 	if (s == NULL)
 		return finding;
 	subject_limit(s, c->effect);

@@ -24,7 +24,7 @@ static json_t *name_cell(const json_t *row, size_t room)
 {
 	const char *name = output_string(row, "name");
 	const char *slash = strchr(name, '/');
-	struct buf b = {0};
+	CLEANUP(buf_free) struct buf b = {0};
 	json_t *cell;
 
 	look_add_text(&b, output_string(row, "namespace"));
@@ -38,16 +38,14 @@ static json_t *name_cell(const json_t *row, size_t room)
 		cell = json_sprintf("%.*s..%.*s", (int)(room / 2 - 1),
 		    (const char *)b.p, (int)(room / 2 - 1),
 		    (const char *)b.p + b.len - (room / 2 - 1));
-	buf_free(&b);
 	return cell;
 }
 
 /* The texts or numbers of a list, with commas; "-" if it is empty. */
 static json_t *list_cell(const json_t *list)
 {
-	struct buf b = {0};
+	CLEANUP(buf_free) struct buf b = {0};
 	const json_t *one;
-	json_t *cell;
 	size_t i;
 
 	json_array_foreach(list, i, one)
@@ -58,10 +56,8 @@ static json_t *list_cell(const json_t *list)
 		else
 			buf_printf(&b, "%lld", json_integer_value(one));
 	}
-	cell = b.len == 0 ? json_string("-")
+	return b.len == 0 ? json_string("-")
 			  : json_stringn((const char *)b.p, b.len);
-	buf_free(&b);
-	return cell;
 }
 
 /* Rows that differ only in their names: {KEY: [LINE]}, in the rows' order. */
@@ -128,7 +124,7 @@ static void print_table(FILE *f, const json_t *rows, bool all)
 	static const char *const kinds[] = {
 	    "istiod", "ztunnel", "gateway", "waypoint", "namespace"};
 	size_t room = terminal_room(f);
-	json_t *lines = json_array(), *groups;
+	json_auto_t *lines = json_array(), *groups = NULL;
 
 	room = room > OTHER_COLUMNS + NAME_LEAST ? room - OTHER_COLUMNS
 						 : NAME_LEAST;
@@ -136,8 +132,6 @@ static void print_table(FILE *f, const json_t *rows, bool all)
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		add_lines(lines, groups, kinds[i], all);
 	output_table(f, lines, columns);
-	json_decref(groups);
-	json_decref(lines);
 }
 
 /* ---- Findings ---- */
@@ -183,7 +177,7 @@ static void print_commands(FILE *f, const json_t *commands, bool all)
 static void print_finding(FILE *f, const json_t *finding, bool all)
 {
 	const json_t *affects = json_object_get(finding, "affects");
-	struct buf b = {0};
+	CLEANUP(buf_free) struct buf b = {0};
 
 	fputc('\n', f);
 	buf_printf(&b, "%llu. %s (%s): ",
@@ -199,7 +193,6 @@ static void print_finding(FILE *f, const json_t *finding, bool all)
 	buf_printf(&b, "Fix: %s", output_string(finding, "fix"));
 	print_paragraph(f, INDENT, &b);
 	print_commands(f, json_object_get(finding, "commands"), all);
-	buf_free(&b);
 }
 
 static const struct column domains[] = {

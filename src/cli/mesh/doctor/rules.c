@@ -320,7 +320,7 @@ static void report_unseen(struct exam *x)
 enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 {
 	struct exam x = {.f = f, .m = &f->mesh, .r = r};
-	json_t *with_sidecars = json_object();
+	json_auto_t *with_sidecars = json_object();
 	const json_t *row;
 	size_t i;
 
@@ -353,7 +353,6 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	mtls_check(&x);
 	origination_check(&x);
 	corporate_anchor_check(&x);
-	json_decref(with_sidecars);
 	json_decref(x.last_voided.issuers);
 	return r->failed ? err_nomem(e) : E_OK;
 }

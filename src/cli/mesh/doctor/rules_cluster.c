@@ -99,7 +99,8 @@ static void fix_list(struct exam *x, json_t *finding,
     const struct ca_cluster *c, const char *option, const struct span *had,
     size_t had_n, const char *more)
 {
-	struct buf b = {0}, list = {0};
+	struct buf b = {0};
+	CLEANUP(buf_free) struct buf list = {0};
 	char name[300];
 
 	span_copy(name, sizeof(name), c->name);
@@ -110,7 +111,6 @@ static void fix_list(struct exam *x, json_t *finding,
 		    c->keys_by_node ? "--from-node" : "--jwks YOUR-JWKS.json",
 		    option, (const char *)list.p);
 	b.failed = b.failed || list.failed;
-	buf_free(&list);
 	findings_command(x->r, finding, &b);
 }
 

@@ -35,7 +35,8 @@ static void check_domain(struct exam *x, const json_t *domain)
 	    "trust domain."};
 	const char *name = output_string(domain, "trust_domain");
 	const char *until = output_string(domain, "not_after");
-	json_t *row = json_deep_copy(domain), *now = json_time_s(x->f->now_s);
+	json_t *row = json_deep_copy(domain);
+	json_auto_t *now = json_time_s(x->f->now_s);
 
 	if (now != NULL && strcmp(until, json_string_value(now)) < 0)
 		findings_find(x->r, NULL, &roots,
@@ -50,7 +51,6 @@ static void check_domain(struct exam *x, const json_t *domain)
 	x->r->failed |= json_object_set_new(row, "namespaces",
 			    trusting_namespaces(x, domain)) != 0;
 	x->r->failed |= json_array_append_new(x->r->federation, row) != 0;
-	json_decref(now);
 }
 
 /* ---- Aliases ---- */

@@ -63,7 +63,7 @@ static bool add_mount(json_t *overlay)
  * mount was there. */
 static json_t *overlay_with_mount(const json_t *map, bool *had)
 {
-	json_t *before = yaml_json(span_str(
+	json_auto_t *before = yaml_json(span_str(
 	    output_string(json_object_get(map, "data"), "deployment")));
 	json_t *after =
 	    json_is_null(before) ? json_object() : json_deep_copy(before);
@@ -73,7 +73,6 @@ static json_t *overlay_with_mount(const json_t *map, bool *had)
 		after = NULL;
 	}
 	*had = json_equal(before, after);
-	json_decref(before);
 	return after;
 }
 
@@ -175,7 +174,8 @@ static bool check_theirs(
 	    "ConfigMap comes from Git, change it there."};
 	const json_t *ours = first_of(x, class, true);
 	bool hidden = ours != NULL && precedes(ours, theirs), had;
-	json_t *overlay = overlay_with_mount(theirs, &had), *finding = NULL;
+	json_auto_t *overlay = overlay_with_mount(theirs, &had);
+	json_t *finding = NULL;
 	struct buf b = {0};
 
 	if (hidden)
@@ -197,7 +197,6 @@ static bool check_theirs(
 		mesh_command(&b, "delete configmap %q", metadata(ours, "name"));
 		findings_command(x->r, finding, &b);
 	}
-	json_decref(overlay);
 	return finding != NULL;
 }
 
@@ -219,7 +218,7 @@ void gateway_check_defaults(struct exam *x)
 static void defaults_command(
     struct buf *b, const struct exam *x, const char *class)
 {
-	json_t *overlay = json_object();
+	json_auto_t *overlay = json_object();
 	char *text =
 	    add_mount(overlay) ? json_dumps(overlay, JSON_COMPACT) : NULL;
 
@@ -232,7 +231,6 @@ static void defaults_command(
 	mesh_kubectl_command(b, x->m, x->m->kubectl.ns);
 	mesh_command(b, "apply --filename -");
 	free(text);
-	json_decref(overlay);
 }
 
 static void report_no_defaults(

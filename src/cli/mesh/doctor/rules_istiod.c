@@ -73,7 +73,8 @@ static bool profile_gives(const struct ca_profile *profile, const char *host)
 static void add_list(struct buf *b, const char *option, const struct span *had,
     size_t n, const json_t *needed)
 {
-	json_t *all = json_object(), *one;
+	json_auto_t *all = json_object();
+	json_t *one;
 	const char *text;
 	char word[400];
 	size_t i;
@@ -92,7 +93,6 @@ static void add_list(struct buf *b, const char *option, const struct span *had,
 		mesh_command(b, "%s%q", i++ == 0 ? " " : ",", text);
 	}
 	b->failed = b->failed || i == 0;
-	json_decref(all);
 }
 
 /* The names by which proxies and API servers reach a revision. */
@@ -120,19 +120,19 @@ static void fix_profile(struct exam *x, json_t *finding,
     const struct ca_profile *profile, struct span cluster)
 {
 	static const struct ca_profile none;
-	json_t *accounts = json_array(), *hosts = json_array(), *istiod;
+	json_auto_t *accounts = json_array(), *hosts = json_array();
+	json_t *istiod;
 	struct buf b = {0};
 	size_t i;
 
 	json_array_foreach(x->m->istiods, i, istiod)
 	{
-		json_t *own = hosts_of(istiod);
+		json_auto_t *own = hosts_of(istiod);
 
 		json_array_append_new(accounts,
 		    json_sprintf("%s/%s", output_string(istiod, "namespace"),
 			output_string(istiod, "account")));
 		json_array_extend(hosts, own);
-		json_decref(own);
 	}
 	if (profile == NULL)
 		profile = &none;
@@ -144,8 +144,6 @@ static void fix_profile(struct exam *x, json_t *finding,
 	if (profile == &none)
 		add_list(&b, "--cluster", &cluster, 1, NULL);
 	findings_command(x->r, finding, &b);
-	json_decref(accounts);
-	json_decref(hosts);
 }
 
 /* False: the node will not put that name into istiod-tls. */
@@ -237,7 +235,8 @@ static void check_secret(struct exam *x, struct proxy *p, const char *host)
 
 static void check_serving(struct exam *x, struct proxy *p)
 {
-	json_t *hosts = hosts_of(p->row), *host;
+	json_auto_t *hosts = hosts_of(p->row);
+	json_t *host;
 	size_t i;
 
 	json_array_foreach(hosts, i, host)
@@ -248,7 +247,6 @@ static void check_serving(struct exam *x, struct proxy *p)
 	if (json_is_null(x->f->serving))
 		report_no_secret(x, p);
 	x->r->failed = x->r->failed || hosts == NULL;
-	json_decref(hosts);
 }
 
 /* ---- Revisions ---- */
@@ -263,11 +261,10 @@ static const char *trust_domain_of(const json_t *config)
 /* New pods get the image with the tag in the values, whatever istiod runs. */
 static unsigned version_of(const struct exam *x, const json_t *istiod)
 {
-	json_t *tag = json_pack("{s:O?}", "istio_version",
+	json_auto_t *tag = json_pack("{s:O?}", "istio_version",
 	    below(json_object_get(istiod, "values"), "global", "tag"));
 	unsigned own = proxy_version(x, istiod), pods = proxy_version(x, tag);
 
-	json_decref(tag);
 	return pods != 0 && pods < own ? pods : own;
 }
 
@@ -287,7 +284,7 @@ static void check_settings(
     struct exam *x, struct proxy *p, const json_t *config)
 {
 	const json_t *global = below(p->row, "values", "global");
-	json_t *proxy = json_pack(
+	json_auto_t *proxy = json_pack(
 	    "{s:O?}", "env", below(config, "defaultConfig", "proxyMetadata"));
 	bool delegated, by_csr;
 
@@ -299,7 +296,6 @@ static void check_settings(
 	p->cert_provider = output_string(global, "pilotCertProvider");
 	p->audience = output_string(below(global, "sds", "token"), "aud");
 	p->crl_disabled = !mesh_env_is_on(proxy, "PILOT_ENABLE_CA_CRL", true);
-	json_decref(proxy);
 	if (!proxy_check_source(x, p))
 		return;
 	delegated = strcmp(p->s.certificates, "delegated") == 0;
@@ -318,7 +314,8 @@ static void check_revision(struct exam *x, const json_t *istiod)
 	static const struct check unreadable = {"unread", SEVERITY_UNKNOWN,
 	    ENFORCED_UNKNOWN, false,
 	    "Check that they exist, are valid, and that you may read them."};
-	json_t *config = yaml_json(span_str(output_string(istiod, "mesh")));
+	json_auto_t *config =
+	    yaml_json(span_str(output_string(istiod, "mesh")));
 	struct proxy p = {.origin = OF_ISTIOD,
 	    .row = istiod,
 	    .s = {.kind = "istiod",
@@ -335,7 +332,6 @@ static void check_revision(struct exam *x, const json_t *istiod)
 		    "The ConfigMaps with istiod's mesh configuration and "
 		    "injector values could not be read.");
 	findings_add(x->r, &p.s);
-	json_decref(config);
 }
 
 /* ---- A remote cluster ---- */
@@ -348,7 +344,7 @@ static void check_remote_config(struct exam *x, const char *text)
 	    "Upgrade this cluster's istiod chart with configMap=true and "
 	    "quorate's trust domain as meshConfig.trustDomain. Then restart "
 	    "the primary's istiod."};
-	json_t *config = yaml_json(span_str(text));
+	json_auto_t *config = yaml_json(span_str(text));
 
 	if (config != NULL && x->trust_domain[0] != '\0' &&
 	    strcmp(trust_domain_of(config), x->trust_domain) != 0)
@@ -357,7 +353,6 @@ static void check_remote_config(struct exam *x, const char *text)
 		    "domain, but quorate issues for %s, so calls into this "
 		    "cluster fail.",
 		    trust_domain_of(config), x->trust_domain);
-	json_decref(config);
 }
 
 /* Each revision has its own ConfigMap.  NULL: this is none of them. */

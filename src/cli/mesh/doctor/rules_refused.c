@@ -87,7 +87,8 @@ void refused_check(struct exam *x)
 	json_array_foreach(x->f->unrenewed, i, row) check_unrenewed(x, row);
 	json_array_foreach(x->f->held_rules, i, row)
 	{
-		json_t *target = health_rule_target(output_string(row, "rule"));
+		json_auto_t *target =
+		    health_rule_target(output_string(row, "rule"));
 
 		x->r->failed |= target == NULL;
 		if (target != NULL)
@@ -97,6 +98,5 @@ void refused_check(struct exam *x)
 			    "its deny rule, because %s.",
 			    json_string_value(target),
 			    output_string(row, "why"));
-		json_decref(target);
 	}
 }

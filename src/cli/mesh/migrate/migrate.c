@@ -16,7 +16,7 @@ static json_t *step_json(
     const struct plan *p, size_t i, const char *state, bool blocked)
 {
 	const struct step *s = steps[i];
-	struct buf command = {0};
+	CLEANUP(buf_free) struct buf command = {0};
 	json_t *o = NULL;
 
 	if (strcmp(state, "done") != 0 && !blocked)
@@ -27,7 +27,6 @@ static json_t *step_json(
 		    "blocked", blocked, "command",
 		    command.len > 0 ? (const char *)command.p : "", command.len,
 		    "see", s->see, "back", s->back);
-	buf_free(&command);
 	return o;
 }
 
@@ -133,7 +132,7 @@ static enum code print_plan(
 static enum code run_plan(struct cli_args *a, struct err *e)
 {
 	struct plan p = {0};
-	json_t *list = json_array();
+	json_auto_t *list = json_array();
 	enum code rc = cli_form(a, false, e);
 
 	if (rc == E_OK)
@@ -142,7 +141,6 @@ static enum code run_plan(struct cli_args *a, struct err *e)
 		rc = make_steps(&p, list, e);
 	if (rc == E_OK)
 		rc = print_plan(a, &p, list, e);
-	json_decref(list);
 	plan_free(&p);
 	return rc;
 }

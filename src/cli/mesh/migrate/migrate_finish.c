@@ -31,7 +31,7 @@ static json_t *list_hosts(const struct plan *p)
 	texts_add(hosts, host);
 	json_array_foreach(plan_istiods(p), i, one)
 	{
-		json_t *config = plan_mesh_config(one);
+		json_auto_t *config = plan_mesh_config(one);
 		const char *address =
 		    output_string(json_object_get(config, "defaultConfig"),
 			"discoveryAddress");
@@ -49,7 +49,6 @@ static json_t *list_hosts(const struct plan *p)
 			add_host(hosts, custom, len);
 			custom += len + (custom[len] == ',');
 		}
-		json_decref(config);
 	}
 	return hosts;
 }
@@ -71,7 +70,7 @@ static bool add_missing_hosts(const struct plan *p, json_t *dns)
 	const json_t *had = plan_profile(p), *one;
 	struct istiod_names *names = calloc(1, sizeof(*names));
 	struct ca_profile profile = {0};
-	json_t *hosts = list_hosts(p);
+	json_auto_t *hosts = list_hosts(p);
 	bool any = names == NULL;
 	size_t i;
 
@@ -92,7 +91,6 @@ static bool add_missing_hosts(const struct plan *p, json_t *dns)
 			texts_add(dns, json_string_value(one));
 		any = any || !has;
 	}
-	json_decref(hosts);
 	free(names);
 	return any;
 }
@@ -127,8 +125,9 @@ static bool is_profile_complete(const struct plan *p)
 /* Each option replaces its list, so each starts with what the profile has. */
 static void profile_command(struct buf *b, const struct plan *p)
 {
-	json_t *accounts = copy_list(p, "accounts"), *dns = copy_list(p, "dns");
-	json_t *clusters = copy_list(p, "clusters");
+	json_auto_t *accounts = copy_list(p, "accounts");
+	json_auto_t *dns = copy_list(p, "dns");
+	json_auto_t *clusters = copy_list(p, "clusters");
 	const json_t *one;
 	size_t i;
 
@@ -151,9 +150,6 @@ static void profile_command(struct buf *b, const struct plan *p)
 		texts_add(clusters, p->sites[0].name);
 		plan_list_option(b, "--cluster", clusters);
 	}
-	json_decref(accounts);
-	json_decref(dns);
-	json_decref(clusters);
 }
 
 /* ---- Its approval ---- */
@@ -318,7 +314,8 @@ static bool istiod_done(const struct plan *p)
 
 static bool review_profile(const struct plan *p)
 {
-	json_t *hosts = list_hosts(p), *one;
+	json_auto_t *hosts = list_hosts(p);
+	json_t *one;
 	bool safe = is_profile_usable(p);
 	size_t i;
 
@@ -341,7 +338,6 @@ static bool review_profile(const struct plan *p)
 		    json_string_value(one));
 		safe = false;
 	}
-	json_decref(hosts);
 	return safe;
 }
 

@@ -330,7 +330,7 @@ static bool restarts_review(const struct plan *p)
 static void restart_site(
     struct buf *b, const struct plan *p, const struct site *s)
 {
-	json_t *seen = json_object();
+	json_auto_t *seen = json_object();
 	const json_t *one;
 	size_t i;
 
@@ -349,7 +349,6 @@ static void restart_site(
 		plan_then(b);
 		mesh_restart_command(b, &s->mesh, one);
 	}
-	json_decref(seen);
 }
 
 static void restarts_command(struct buf *b, const struct plan *p)

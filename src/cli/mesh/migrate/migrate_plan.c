@@ -35,13 +35,12 @@ void texts_add(json_t *texts, const char *text)
 void plan_note(const struct plan *p, const char *format, ...)
 {
 	va_list ap;
-	json_t *text;
+	json_auto_t *text = NULL;
 
 	va_start(ap, format);
 	text = json_vsprintf(format, ap);
 	va_end(ap);
 	texts_add(p->notes, json_string_value(text));
-	json_decref(text);
 }
 
 void plan_then(struct buf *b)
@@ -58,7 +57,7 @@ void plan_kubectl(struct buf *b, const struct site *s, const char *ns)
 
 void plan_list_option(struct buf *b, const char *option, const json_t *texts)
 {
-	struct buf list = {0};
+	CLEANUP(buf_free) struct buf list = {0};
 	const json_t *one;
 	size_t i;
 
@@ -72,7 +71,6 @@ void plan_list_option(struct buf *b, const char *option, const json_t *texts)
 		mesh_command(b, " %s %q", option, (const char *)list.p);
 	else
 		b->failed = true;
-	buf_free(&list);
 }
 
 /* istioctl installs istiod and ztunnel together, and has no --reuse-values.  A
@@ -81,7 +79,7 @@ void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
     const json_t *row, const char *more)
 {
 	char ztunnel[sizeof(p->ca) + 60] = "", values[2 * sizeof(ztunnel)];
-	struct buf command = {0};
+	CLEANUP(buf_free) struct buf command = {0};
 
 	if (output_find(s->mesh.ztunnels, "release", "") != NULL)
 		snprintf(ztunnel, sizeof(ztunnel),
@@ -96,7 +94,6 @@ void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
 		plan_then(b);
 		buf_add_span(b, buf_span(&command));
 	}
-	buf_free(&command);
 	plan_note(p, MESH_ISTIOCTL_FORGETS);
 }
 

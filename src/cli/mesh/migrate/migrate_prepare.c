@@ -49,7 +49,7 @@ static void json_value(struct buf *b, const char *key, const json_t *value)
 static void ambient_values(struct buf *b, const struct site *s)
 {
 	const json_t *first = json_array_get(s->mesh.ztunnels, 0);
-	json_t *agents = json_array();
+	json_auto_t *agents = json_array();
 
 	if (list_agents(s, agents) > 0) {
 		mesh_command(b, " --set ambient=true");
@@ -61,7 +61,6 @@ static void ambient_values(struct buf *b, const struct site *s)
 		else
 			json_value(b, "config.kubernetes.node_agents", agents);
 	}
-	json_decref(agents);
 }
 
 /* Without them the node would also write to the namespaces of another mesh.  A
@@ -69,7 +68,7 @@ static void ambient_values(struct buf *b, const struct site *s)
 static void selector_values(
     struct buf *b, const struct plan *p, const struct site *s)
 {
-	json_t *all = json_array();
+	json_auto_t *all = json_array();
 	const json_t *one;
 	bool everywhere =
 	    s->has_chart && s->node.config.kubernetes_namespace_selectors.n > 0;
@@ -77,7 +76,8 @@ static void selector_values(
 
 	json_array_foreach(plan_istiods(p), i, one)
 	{
-		json_t *config = plan_mesh_config(one), *selector;
+		json_auto_t *config = plan_mesh_config(one);
+		json_t *selector;
 		json_t *list = json_object_get(config, "discoverySelectors");
 		size_t k;
 
@@ -93,11 +93,9 @@ static void selector_values(
 				0;
 			json_array_append(all, selector);
 		}
-		json_decref(config);
 	}
 	if (!everywhere)
 		json_value(b, "discoverySelectors", all);
-	json_decref(all);
 }
 
 /* The options of Helm that the site's chart lacks. */
@@ -114,13 +112,10 @@ static void chart_values(
 
 static bool lacks_values(const struct plan *p, const struct site *s)
 {
-	struct buf values = {0};
-	bool lacks;
+	CLEANUP(buf_free) struct buf values = {0};
 
 	chart_values(&values, p, s);
-	lacks = values.len > 0 || values.failed;
-	buf_free(&values);
-	return lacks;
+	return values.len > 0 || values.failed;
 }
 
 static bool is_witness(const struct site *s)
@@ -165,7 +160,7 @@ static bool nodes_review(const struct plan *p)
 
 	json_array_foreach(plan_istiods(p), i, one)
 	{
-		json_t *config = plan_mesh_config(one);
+		json_auto_t *config = plan_mesh_config(one);
 
 		if (config == NULL)
 			plan_note(p,
@@ -174,7 +169,6 @@ static bool nodes_review(const struct plan *p)
 			    "of %s, but its mesh configuration cannot be read",
 			    output_string(one, "name"));
 		safe = safe && config != NULL;
-		json_decref(config);
 	}
 	EACH_SITE(p, s)
 	{
@@ -304,7 +298,8 @@ static void register_command(
     struct buf *b, const struct plan *p, const struct site *s)
 {
 	const json_t *c = view_named(p->view, "clusters", s->name);
-	json_t *aliases = json_array(), *namespaces = json_array();
+	json_auto_t *aliases = json_array();
+	json_auto_t *namespaces = json_array();
 	bool has_keys = json_array_size(json_object_get(c, "keys")) > 0;
 	bool more_aliases = list_aliases(c, s, aliases);
 	bool more_namespaces = list_namespaces(c, s, namespaces);
@@ -323,8 +318,6 @@ static void register_command(
 		plan_list_option(b, "--alias", aliases);
 	if (more_namespaces)
 		plan_list_option(b, "--namespaces", namespaces);
-	json_decref(aliases);
-	json_decref(namespaces);
 }
 
 static void names_command(struct buf *b, const struct plan *p)
@@ -337,12 +330,11 @@ static void names_command(struct buf *b, const struct plan *p)
 
 static bool names_done(const struct plan *p)
 {
-	struct buf command = {0};
+	CLEANUP(buf_free) struct buf command = {0};
 	bool done;
 
 	names_command(&command, p);
 	done = command.len == 0 && !command.failed;
-	buf_free(&command);
 	EACH_SITE(p, s)
 	{
 		done = done && s->has_chart && s->mesh.has_pods;
@@ -412,7 +404,8 @@ static void free_certs(struct buf keep[CA_LIST_MAX])
 /* The cross-certificate may be that of another cluster's CA. */
 static bool is_cross_signed(const struct plan *p)
 {
-	struct buf cross = {0}, keep[CA_LIST_MAX] = {{0}};
+	CLEANUP(buf_free) struct buf cross = {0};
+	struct buf keep[CA_LIST_MAX] = {{0}};
 	struct ca_bundle b = {0};
 	struct pki_chain path;
 	bool is;
@@ -424,7 +417,6 @@ static bool is_cross_signed(const struct plan *p)
 	path = pki_cross_path(&b);
 	is = pki_chain_reaches(&path, buf_span(&p->roots));
 	free_certs(keep);
-	buf_free(&cross);
 	return is;
 }
 

@@ -317,7 +317,7 @@ static enum code check_all_named(
 static enum code read_remotes(struct plan *p, const struct cli_args *a,
     const struct span *contexts, size_t n, struct err *e)
 {
-	json_t *named = json_array();
+	json_auto_t *named = json_array();
 	enum code rc = named != NULL ? E_OK : err_nomem(e);
 
 	for (size_t i = 0; i < n && rc == E_OK; i++) {
@@ -325,10 +325,7 @@ static enum code read_remotes(struct plan *p, const struct cli_args *a,
 		if (rc == E_OK)
 			rc = check_remote(p, named, e);
 	}
-	if (rc == E_OK)
-		rc = check_all_named(p, named, e);
-	json_decref(named);
-	return rc;
+	return rc == E_OK ? check_all_named(p, named, e) : rc;
 }
 
 /* ---- The trust domain ---- */
@@ -360,7 +357,8 @@ static bool is_registered(const struct plan *p, const char *name)
 /* A node reports "CLUSTER/" and a star while its mesh has other roots. */
 static void ask_node(struct plan *p, struct client *c, size_t server)
 {
-	json_t *view = NULL, *one;
+	json_auto_t *view = NULL;
+	json_t *one;
 	size_t i;
 
 	if (client_get_json_at(c, server, "/v1/view", &view, NULL) != E_OK)
@@ -381,7 +379,6 @@ static void ask_node(struct plan *p, struct client *c, size_t server)
 		if (!is_in_plan(p, name))
 			texts_add(p->dependents, name);
 	}
-	json_decref(view);
 }
 
 static void read_dependents(struct plan *p, struct session *s)

@@ -101,7 +101,8 @@ static void read_crl_maps(struct site *s)
 	    "--output=jsonpath={.items[*].metadata.namespace}", NULL};
 	char *text = mesh_get_text(&s->mesh, "the CRL ConfigMaps", words);
 	char *rest = text, *ns;
-	json_t *have = json_array(), *one;
+	json_auto_t *have = json_array();
+	json_t *one;
 	size_t i;
 
 	s->crls_unseen |= text == NULL;
@@ -112,7 +113,6 @@ static void read_crl_maps(struct site *s)
 		if (!texts_have(have, json_string_value(one)))
 			json_array_append(s->without_crls, one);
 	}
-	json_decref(have);
 	free(text);
 }
 
@@ -125,14 +125,13 @@ static void read_signer(struct plan *p, struct site *s)
 	struct span value = text_trim(span_str(text != NULL ? text : ""));
 	const uint8_t *blank = memchr(value.p, ' ', value.len);
 	const struct certfile_item *first;
-	struct certfile f = {0};
+	CLEANUP(certfile_free) struct certfile f = {0};
 
 	if (blank != NULL)
 		value.len = (size_t)(blank - value.p);
 	if (certfile_parse(&f, "cacerts", value, NULL) == E_OK &&
 	    (first = certfile_next(&f, CERTFILE_CERT, NULL)) != NULL)
 		buf_add_span(&p->signer, first->der);
-	certfile_free(&f);
 	free(text);
 }
 
