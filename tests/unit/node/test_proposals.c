@@ -206,12 +206,11 @@ TEST(what_was_not_proposed_may_be_asked_elsewhere)
 static enum code marked;
 static uint64_t marked_at;
 
-static void on_marked(void *arg, enum code rc, const char *reason,
-    const struct ca_signed_head *head)
+static void on_marked(
+    void *arg, const struct err *fault, const struct ca_signed_head *head)
 {
 	(void)arg;
-	(void)reason;
-	marked = rc;
+	marked = fault == NULL ? E_OK : fault->code;
 	marked_at = head == NULL ? 0 : head->head.index;
 }
 
