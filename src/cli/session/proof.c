@@ -1,6 +1,6 @@
 /* proof.c -- was a command applied?  The node that was asked may say so and
  * have kept it to itself: what counts is a head that a majority signed. */
-
+#include "base/clock.h"
 #include "ca/tlog/tlog.h"
 #include "cli/session/newest_head.h"
 #include "cli/session/session.h"
@@ -77,10 +77,16 @@ enum code session_proof(struct session *s, uint64_t index, bool witnessed,
 	enum code rc = E_OK;
 
 	/* Not signed yet, or whom we trust changes again this very moment. */
-	WAIT_LOOP(w, .what = "a signed tree head", .brief = true, .limit_ms = witnessed ? WITNESSED_MS : SIGNED_MS) {
+	WAIT_LOOP(w, .what = "a signed tree head", .brief = true,
+	    .limit_ms = witnessed ? WITNESSED_MS : SIGNED_MS) {
+		uint64_t asked_ms = clock_mono_ms();
+
 		rc = get(s, index, witnessed, p, row, out, e);
 		if (rc != E_NOTFOUND && rc != E_STALE)
 			break;
+		/* Only the pauses count.  An answer can take as long as an
+		 * election, and the voters sign after that. */
+		w.limit_ms += clock_mono_ms() - asked_ms;
 	}
 	return rc;
 }
