@@ -35,35 +35,3 @@ json_t *json_suspensions(
 		}
 	return rows;
 }
-
-const json_t *json_suspension_of_issuer(
-    const json_t *status, const char *key_id)
-{
-	const json_t *row, *one;
-	size_t i, k;
-
-	json_array_foreach(json_object_get(status, "suspended"), i, row)
-	{
-		json_array_foreach(json_object_get(row, "issuers"), k, one)
-		{
-			if (json_is_string(one) && span_eq_str(span_str(key_id),
-						       json_string_value(one)))
-				return row;
-		}
-	}
-	return NULL;
-}
-
-const json_t *json_suspension_of_node(const json_t *status, uint64_t node)
-{
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "suspended"), i, row)
-	{
-		if ((uint64_t)json_integer_value(
-			json_object_get(row, "node")) == node)
-			return row;
-	}
-	return NULL;
-}

@@ -10,10 +10,4 @@
 json_t *json_suspensions(
     const struct ca_view *v, const struct suspensions *all, uint64_t now_s);
 
-/* The row of `suspended` in that status that has the issuer or node; or NULL.
- */
-const json_t *json_suspension_of_issuer(
-    const json_t *status, const char *key_id);
-const json_t *json_suspension_of_node(const json_t *status, uint64_t node);
-
 #endif

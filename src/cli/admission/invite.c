@@ -16,7 +16,6 @@
 #include "cli/keys/pkcs11_uri.h"
 #include "cli/kube/kube_node.h"
 #include "cli/admission/tokens.h"
-#include "cli/term/output.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
@@ -139,19 +138,11 @@ static enum code note_node(
 /* A voter that nobody reaches may have lost its volume since. */
 static bool is_in_pod(struct invitation *i, const struct ca_node *n)
 {
-	json_t *status, *row;
-	size_t k;
+	const struct node_status *status;
 
-	if (n->member != CA_MEMBER_VOTER || kube_node_is_ready(&i->k))
-		return true;
-	if (session_get(i->s, "/v1/status", &status, NULL) != E_OK)
-		return false;
-	json_array_foreach(json_object_get(status, "members"), k, row)
-	{
-		if (output_number(row, "id") == n->id)
-			return json_is_true(json_object_get(row, "reachable"));
-	}
-	return false;
+	return n->member != CA_MEMBER_VOTER || kube_node_is_ready(&i->k) ||
+	       (session_status(i->s, &status, NULL) == E_OK &&
+		   node_status_member(status, n->id)->reachable.yes);
 }
 
 /* The node whose request was approved since this command last ran, or 0. */

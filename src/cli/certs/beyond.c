@@ -3,7 +3,6 @@
 #include "cli/certs/beyond.h"
 
 #include "cli/change/everywhere.h"
-#include "cli/term/output.h"
 #include "cli/term/wait.h"
 
 #define STOP_MS 10000
@@ -11,22 +10,20 @@
 
 /* The report may come from the other side, if this log has not removed it.
  * *idle becomes the id of a removed node that runs and does not issue. */
-static enum code judge(const json_t *status, uint64_t *idle, struct err *e)
+static enum code judge(
+    const struct node_status *status, uint64_t *idle, struct err *e)
 {
-	json_t *row;
-	size_t i;
+	for (size_t i = 0; i < status->removed_running_n; i++) {
+		const struct removed_status *r = &status->removed_running[i];
 
-	json_array_foreach(json_object_get(status, "removed_running"), i, row)
-	{
-		if (!json_is_false(json_object_get(row, "may_issue")))
+		if (!r->may_issue.no)
 			return err_set(e, E_UNAVAILABLE,
 			    "node %llu has removed node %llu (%s), which is "
 			    "still running and may issue, and revocations do "
 			    "not pass between them: see " RUNBOOK,
-			    (unsigned long long)output_number(status, "id"),
-			    (unsigned long long)output_number(row, "id"),
-			    output_string(row, "cluster"));
-		*idle = output_number(row, "id");
+			    (unsigned long long)status->id,
+			    (unsigned long long)r->id, r->cluster);
+		*idle = r->id;
 	}
 	return E_OK;
 }
@@ -39,9 +36,9 @@ static enum code ask_all(
 
 	*idle = 0;
 	for (size_t i = 0; i < client_servers(c) && rc == E_OK; i++) {
-		json_auto_t *status = NULL;
+		CLEANUP(node_status_freep) struct node_status *status = NULL;
 
-		rc = client_get_json_at(c, i, "/v1/status", &status, e);
+		rc = node_status_get(&status, c, i, e);
 		if (rc == E_OK)
 			rc = judge(status, idle, e);
 		else if (!strict)

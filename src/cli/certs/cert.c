@@ -20,7 +20,6 @@
 #include "cli/term/output_csv.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
-#include "json/suspension.h"
 
 static const struct column rows[] = {
     {"ISSUED (UTC)", "time", AS_TIME},
@@ -383,13 +382,15 @@ static enum code run_list(struct cli_args *a, struct err *e)
 /* For one that is neither revoked nor expired. */
 static const char *standing_of(struct session *s, const json_t *cert)
 {
-	json_t *status = NULL;
+	const struct node_status *status;
 
-	(void)!session_get(s, "/v1/status", &status, NULL);
+	if (session_status(s, &status, NULL) != E_OK)
+		return "is not revoked, but it is not known whether its issuer "
+		       "is suspended. It expires at";
 	if (stranded_root_is_gone(status, cert))
 		return "is no longer trusted, because its root was removed. It "
 		       "expires at";
-	if (json_suspension_of_issuer(status, output_string(cert, "issuer")) !=
+	if (node_status_suspension_of(status, output_string(cert, "issuer")) !=
 	    NULL)
 		return "is refused by proxies, because its issuer is "
 		       "suspended. It expires at";

@@ -8,7 +8,6 @@
 #include "cli/change/change.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/session/unlogged.h"
-#include "cli/term/output.h"
 
 /* Those beyond the limit keep standing, and the result says so. */
 static void add_ids(struct ca_revoke *r, struct buf *keep, const json_t *rows)
@@ -70,7 +69,7 @@ static enum code refuse_offline(struct session *s, bool able, struct err *e)
 		    "to 1.3 is finalized (see docs/runbooks/no-quorum.md)");
 	(void)err_set(e, E_NOTFOUND, "the %s %.*s is not blocked at node %llu",
 	    revoke_word(r->by), SPAN_ARG(r->what),
-	    (unsigned long long)output_number(s->local, "id"));
+	    (unsigned long long)s->local->id);
 	return lift_point_elsewhere(s, s->change->commands, e);
 }
 

@@ -20,7 +20,6 @@
 #include "cli/term/wait.h"
 #include "deny/deny_policy.h"
 #include "json/json.h"
-#include "json/suspension.h"
 
 /* For so long, the removal of a released rule is awaited. */
 #define REMOVAL_MS 3000
@@ -315,7 +314,7 @@ static bool can_suspend(const struct session *s)
 static const json_t *first_absent(struct session *s)
 {
 	const json_t *row;
-	json_t *status = NULL;
+	const struct node_status *status = NULL;
 	size_t i;
 
 	json_array_foreach(s->change->reach.delivery, i, row)
@@ -323,8 +322,8 @@ static const json_t *first_absent(struct session *s)
 		if (strcmp(output_string(row, "outcome"), "unreachable") != 0)
 			continue;
 		if (status == NULL && can_suspend(s))
-			(void)!session_get(s, "/v1/status", &status, NULL);
-		if (json_suspension_of_node(status, output_number(row, "id")) ==
+			(void)!session_status(s, &status, NULL);
+		if (node_status_suspension(status, output_number(row, "id")) ==
 		    NULL)
 			return row;
 	}

@@ -7,29 +7,23 @@
 #include "cli/certs/cutoff.h"
 #include "cli/term/output.h"
 #include "json/json.h"
-#include "json/suspension.h"
 
 /* Times are RFC 3339 in UTC, which compare as texts. */
 struct reading {
-	const json_t *status;
+	const struct node_status *status;
 	/* {CLUSTER/SPIFFE-ID: {POD: {first, good, bad}}}: the time of a pod's
 	 * oldest certificate and of its newest good one, and the row of its
 	 * newest bad one. */
 	json_t *workloads;
 	bool partial;        /* some certificates were not read */
 	bool of_removed;     /* it looks for those of removed nodes instead */
-	stranded_test *test; /* or for those that pass it, without a status */
+	stranded_test *test; /* or for those that pass it */
 	const void *arg;
 };
 
 static bool is_before(const char *a, const char *b)
 {
 	return strcmp(a, b) < 0;
-}
-
-static bool is_revoked(const json_t *crl)
-{
-	return strcmp(output_string(crl, "state"), "revoked") == 0;
 }
 
 static bool is_of_mesh(const json_t *cert)
@@ -46,75 +40,74 @@ static const char *pod_of(const json_t *cert)
 				       : "machine");
 }
 
-static bool is_older(const json_t *cert, const json_t *status, const char *than)
+static bool is_older(const json_t *cert, const char *than)
 {
 	return output_string(cert, "time")[0] != '\0' &&
-	       is_before(
-		   output_string(cert, "time"), output_string(status, than));
+	       is_before(output_string(cert, "time"), than);
 }
 
-bool stranded_root_is_gone(const json_t *status, const json_t *cert)
+bool stranded_root_is_gone(const struct node_status *status, const json_t *cert)
 {
 	return cutoff_is_of_mesh(cert) &&
-	       is_older(cert, status, "untrusted_before");
+	       is_older(cert, status->untrusted_before);
 }
 
-bool stranded_is_untrusted(const json_t *status, const json_t *cert)
+bool stranded_is_untrusted(const struct node_status *status, const json_t *cert)
 {
-	return is_revoked(output_find(json_object_get(status, "crls"), "key_id",
-		   output_string(cert, "issuer"))) ||
+	const struct crl_status *crl =
+	    node_status_crl(status, output_string(cert, "issuer"));
+
+	return (crl != NULL && crl->issuer_revoked) ||
 	       stranded_root_is_gone(status, cert);
 }
 
-static bool has_other_node(const json_t *status, const char *cluster)
+/* One of its nodes is suspended, and it has no other that issues. */
+static bool is_suspended_cluster(
+    const struct node_status *status, const char *cluster)
 {
-	const json_t *m;
-	size_t i;
+	bool suspended = false;
 
-	json_array_foreach(json_object_get(status, "members"), i, m)
-	{
-		if (strcmp(output_string(m, "cluster"), cluster) == 0 &&
-		    strcmp(output_string(m, "state"), "removed") != 0 &&
-		    !json_is_true(json_object_get(m, "witness")) &&
-		    json_suspension_of_node(status, output_number(m, "id")) ==
-			NULL)
-			return true;
+	for (size_t i = 0; i < status->members_n; i++) {
+		const struct member_status *m = &status->members[i];
+
+		if (strcmp(m->cluster, cluster) == 0 &&
+		    m->state != MEMBER_REMOVED && !m->witness.yes &&
+		    node_status_suspension(status, m->id) == NULL)
+			return false;
 	}
-	return false;
+	for (size_t i = 0; i < status->suspended_n; i++)
+		suspended |= strcmp(status->suspended[i].cluster, cluster) == 0;
+	return suspended;
 }
 
 /* The pods of a suspended cluster are meant to be refused. */
 static bool is_suspended(const struct reading *q, const json_t *cert)
 {
-	const char *cluster = output_string(cert, "cluster");
-
-	return json_suspension_of_issuer(
+	return node_status_suspension_of(
 		   q->status, output_string(cert, "issuer")) != NULL &&
-	       (output_find(json_object_get(q->status, "suspended"), "cluster",
-		    cluster) == NULL ||
-		   has_other_node(q->status, cluster));
+	       !is_suspended_cluster(q->status, output_string(cert, "cluster"));
 }
 
 /* No restart helps such a pod. */
 static bool is_of_removed_cluster(const struct reading *q, const json_t *cert)
 {
-	const json_t *row =
-	    output_find(json_object_get(q->status, "changed_clusters"),
-		"cluster", output_string(cert, "cluster"));
-
-	return strcmp(output_string(row, "refused"), "removed") == 0;
+	for (size_t i = 0; i < q->status->changed_n; i++)
+		if (strcmp(q->status->changed[i].cluster,
+			output_string(cert, "cluster")) == 0)
+			return strcmp(q->status->changed[i].refused,
+				   "removed") == 0;
+	return false;
 }
 
-static bool is_bad_issuer(const struct reading *q, const json_t *crl)
+static bool is_bad_issuer(const struct reading *q, const struct crl_status *crl)
 {
-	bool refused =
-	    is_revoked(crl) || json_suspension_of_issuer(q->status,
-				   output_string(crl, "key_id")) != NULL;
+	bool refused;
 
-	return q->of_removed
-		   ? !refused &&
-			 json_is_true(json_object_get(crl, "node_removed"))
-		   : refused;
+	if (crl == NULL)
+		return false;
+	refused = crl->issuer_revoked ||
+		  node_status_suspension_of(q->status, crl->key_id) != NULL;
+	return q->of_removed ? !refused && crl->node_removed.yes : refused;
 }
 
 static bool is_bad(const struct reading *q, const json_t *cert)
@@ -122,21 +115,19 @@ static bool is_bad(const struct reading *q, const json_t *cert)
 	if (q->test != NULL)
 		return q->test(q->arg, cert);
 	if (q->of_removed)
-		return is_bad_issuer(
-		    q, output_find(json_object_get(q->status, "crls"), "key_id",
-			   output_string(cert, "issuer")));
+		return is_bad_issuer(q,
+		    node_status_crl(q->status, output_string(cert, "issuer")));
 	return stranded_is_untrusted(q->status, cert) ||
 	       is_suspended(q, cert) ||
-	       is_older(cert, q->status, "lacks_root_before");
+	       is_older(cert, q->status->lacks_root_before);
 }
 
 /* Then a certificate of any issuer can be bad. */
 static bool was_forced(const struct reading *q)
 {
 	return !q->of_removed &&
-	       (q->test != NULL ||
-		   output_string(q->status, "untrusted_before")[0] != '\0' ||
-		   output_string(q->status, "lacks_root_before")[0] != '\0');
+	       (q->test != NULL || q->status->untrusted_before[0] != '\0' ||
+		   q->status->lacks_root_before[0] != '\0');
 }
 
 /* The member of o with that name, which is an object; NULL: out of memory. */
@@ -216,17 +207,15 @@ static enum code note_page(void *arg, json_t *certs, struct err *e)
 static enum code read_log(struct reading *q, struct session *s, struct err *e)
 {
 	enum code rc = E_OK;
-	const json_t *crl;
 	bool partial = false;
-	size_t i;
 
-	json_array_foreach(json_object_get(q->status, "crls"), i, crl)
-	{
+	for (size_t i = 0; i < q->status->crls_n; i++) {
+		const struct crl_status *crl = &q->status->crls[i];
 		struct ca_select of = {.issuers_n = 1};
 
 		if (rc == E_OK && is_bad_issuer(q, crl) &&
-		    hex_decode(of.issuers[0], CA_KEY_ID_LEN,
-			output_string(crl, "key_id"), NULL) == E_OK)
+		    hex_decode(of.issuers[0], CA_KEY_ID_LEN, crl->key_id,
+			NULL) == E_OK)
 			rc = cutoff_each(s, &of, note_page, q, &partial, e);
 		q->partial |= partial;
 	}
@@ -324,8 +313,8 @@ static enum code find(
 	return rc;
 }
 
-enum code stranded_find(
-    struct session *s, const json_t *status, json_t **out, struct err *e)
+enum code stranded_find(struct session *s, const struct node_status *status,
+    json_t **out, struct err *e)
 {
 	return find(s, (struct reading){.status = status}, out, e);
 }
@@ -333,23 +322,26 @@ enum code stranded_find(
 enum code stranded_if(struct session *s, stranded_test *test, const void *arg,
     json_t **out, bool *partial, struct err *e)
 {
+	CLEANUP(node_status_freep) struct node_status *empty = NULL;
 	struct reading q = {.test = test, .arg = arg};
-	enum code rc = list(s, &q, out, e);
+	enum code rc = node_status_read(&empty, NULL, e);
 
+	q.status = empty;
+	if (rc == E_OK)
+		rc = list(s, &q, out, e);
 	*partial = q.partial;
 	return rc;
 }
 
-json_t *stranded_unrevocable(struct session *s, const json_t *status)
+json_t *stranded_unrevocable(
+    struct session *s, const struct node_status *status)
 {
 	json_t *pods = json_array(), *all = NULL, *row;
 	bool any = false;
 	size_t i;
 
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		any |= output_string(row, "last_expiry")[0] != '\0';
-	}
+	for (i = 0; i < status->members_n; i++)
+		any |= status->members[i].last_expiry[0] != '\0';
 	if (any &&
 	    find(s, (struct reading){.status = status, .of_removed = true},
 		&all, &(struct err){0}) != E_OK) {

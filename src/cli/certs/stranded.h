@@ -10,10 +10,10 @@
 /* Sets *out to [{cluster, workload, namespace, pod, until, ztunnel, lacks_root,
  * suspended, replaced}...], which is the session's.  lacks_root: its own
  * certificate is still trusted.  replaced: its workload has had as many new
- * pods in that cluster since, so this one is probably gone.  status: of GET
- * /v1/status. Errors: E_EXHAUSTED if it found none, but could not read all. */
-enum code stranded_find(struct session *s, const json_t *status, json_t **out,
-    struct err *e) MUST_CHECK;
+ * pods in that cluster since, so this one is probably gone.
+ * Errors: E_EXHAUSTED if it found none, but could not read all. */
+enum code stranded_find(struct session *s, const struct node_status *status,
+    json_t **out, struct err *e) MUST_CHECK;
 
 /* The same for a change that is only planned, after which peers would refuse
  * the certificates that pass the test.  *partial: it could not read all. */
@@ -24,14 +24,17 @@ enum code stranded_if(struct session *s, stranded_test *test, const void *arg,
 /* [{cluster, workload, pod, until, ztunnel}...] of the pods that probably run
  * with a certificate of a removed node, which works but which no CRL can list.
  * The caller's; JSON null if the log cannot be read. */
-json_t *stranded_unrevocable(struct session *s, const json_t *status);
+json_t *stranded_unrevocable(
+    struct session *s, const struct node_status *status);
 
 void stranded_print(FILE *f, const json_t *rows);
 
 /* Is that certificate's issuer revoked, or its root dropped? */
-bool stranded_is_untrusted(const json_t *status, const json_t *cert);
+bool stranded_is_untrusted(
+    const struct node_status *status, const json_t *cert);
 
 /* Has a forced root rotation dropped the root of that certificate? */
-bool stranded_root_is_gone(const json_t *status, const json_t *cert);
+bool stranded_root_is_gone(
+    const struct node_status *status, const json_t *cert);
 
 #endif

@@ -45,29 +45,35 @@ void suspension_name(
 
 /* ---- The pods ---- */
 
-static enum code suppose(
-    struct session *s, const struct ca_admin *c, json_t **status, struct err *e)
+/* The status as it would be with only that suspension. */
+static enum code suppose(struct session *s, const struct ca_admin *c,
+    struct node_status **out, struct err *e)
 {
 	struct suspensions all = {0};
+	const struct node_status *now;
+	json_auto_t *then = NULL;
 	const struct ca_view *v;
 	enum code rc;
 
-	if ((rc = session_get(s, "/v1/status", status, e)) != E_OK ||
+	if ((rc = session_status(s, &now, e)) != E_OK ||
 	    (rc = ca_replay_view(s->trust, &v, e)) != E_OK)
 		return rc;
 	for (size_t i = 0; i < c->u.suspend.n; i++)
 		(void)suspensions_put(
 		    &all, (struct suspension){
 			      .node = ca_who(v, c->u.suspend.nodes[i]).now});
-	json_set(*status, "suspended",
+	then = json_copy(now->json);
+	json_set(then, "suspended",
 	    json_suspensions(v, &all, clock_unix_ms() / 1000));
-	return json_failed(*status) ? err_nomem(e) : E_OK;
+	return json_failed(then) ? err_nomem(e)
+				 : node_status_read(out, then, e);
 }
 
 enum code suspension_pods(
     struct session *s, const struct ca_admin *c, json_t **out, struct err *e)
 {
-	json_t *status, *row;
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
+	json_t *row;
 	enum code rc = suppose(s, c, &status, e);
 
 	if (rc != E_OK || (rc = stranded_find(s, status, out, e)) != E_OK)

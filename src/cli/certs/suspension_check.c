@@ -9,10 +9,7 @@
 #include "cli/cleanup.h"
 #include "cli/session/others.h"
 #include "cli/session/standing.h"
-#include "cli/session/view.h"
-#include "cli/term/output.h"
 #include "cli/term/wait.h"
-#include "json/suspension.h"
 #include "wire/wire.h"
 
 #define CONFIRM_S 10 /* for a running node to sign its next CRL */
@@ -20,12 +17,12 @@
 struct facts {
 	const struct ca_admin *c;
 	const struct ca_view *v; /* with the suspensions */
-	json_t *status;
+	const struct node_status *status;
 };
 
 static enum code ask(struct session *s, struct facts *f, struct err *e)
 {
-	enum code rc = session_get(s, "/v1/status", &f->status, e);
+	enum code rc = session_status(s, &f->status, e);
 
 	if (rc != E_OK || (rc = ca_replay_view(s->trust, &f->v, e)) != E_OK)
 		return rc;
@@ -36,8 +33,7 @@ static enum code ask(struct session *s, struct facts *f, struct err *e)
 
 static bool is_reachable(const struct facts *f, uint64_t node)
 {
-	return json_is_true(
-	    json_object_get(view_status_row(f->status, node), "reachable"));
+	return node_status_member(f->status, node)->reachable.yes;
 }
 
 /* ---- A suspension ---- */
@@ -123,33 +119,27 @@ static enum code check_not_removed(
 
 /* Release 1.3 does not say, so there the node must run or have no window. */
 static bool is_confirmed(
-    const struct facts *f, const json_t *crl, uint64_t node)
+    const struct facts *f, const struct crl_status *crl, uint64_t node)
 {
-	const json_t *said = json_object_get(crl, "confirmed");
-
-	if (said != NULL)
-		return json_is_true(said);
+	if (crl->confirmed.yes || crl->confirmed.no)
+		return crl->confirmed.yes;
 	return is_reachable(f, node) ||
-	       json_is_null(json_object_get(
-		   view_status_row(f->status, node), "may_issue_until"));
+	       node_status_member(f->status, node)->may_issue_offline.no;
 }
 
 /* Only the void CRL refuses what was revoked while its node was away, whether
  * or not the log has that certificate.  *runs: that node is heard. */
 static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 {
-	const json_t *crl;
-	size_t i;
-
-	json_array_foreach(json_object_get(f->status, "crls"), i, crl)
-	{
-		const json_t *row = json_suspension_of_issuer(
-		    f->status, output_string(crl, "key_id"));
-		uint64_t node = output_number(row, "node");
-		bool due = json_is_true(json_object_get(crl, "due"));
+	for (size_t i = 0; i < f->status->crls_n; i++) {
+		const struct crl_status *crl = &f->status->crls[i];
+		const struct suspension_status *row =
+		    node_status_suspension_of(f->status, crl->key_id);
+		uint64_t node = row != NULL ? row->node : 0;
+		bool due = !crl->due.no;
 		bool member = ca_has_right(ca_who(f->v, node), CA_IS_MEMBER);
 
-		if (row == NULL || output_number(crl, "number") == 0 ||
+		if (row == NULL || crl->number == 0 ||
 		    !suspension_names(f->v, f->c, node) ||
 		    (!due && is_confirmed(f, crl, node)))
 			continue;
@@ -157,7 +147,7 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 		    "the CRL of node %llu (%s) %s, which proxies would "
 		    "accept again: %s, or add --force",
-		    (unsigned long long)node, output_string(row, "cluster"),
+		    (unsigned long long)node, row->cluster,
 		    due ? "lacks revoked certificates"
 			: "may lack revoked certificates that it issued "
 			  "offline",
@@ -171,26 +161,22 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 
 /* A node may publish a lost node's CRL in place of the log's. */
 static enum code check_published(
-    const struct session *s, const struct facts *f, struct err *e)
+    struct session *s, struct facts *f, struct err *e)
 {
-	enum code rc = others_add(s, f->status, "/v1/status", e);
-	const json_t *crl;
-	size_t i;
+	enum code rc = others_merge(s, &f->status, e);
 
-	json_array_foreach(json_object_get(f->status, "crls"), i, crl)
-	{
-		const json_t *row = json_suspension_of_issuer(
-		    f->status, output_string(crl, "key_id"));
-		uint64_t at = output_number(crl, "older_at");
+	for (size_t i = 0; rc == E_OK && i < f->status->crls_n; i++) {
+		const struct crl_status *crl = &f->status->crls[i];
+		const struct suspension_status *row =
+		    node_status_suspension_of(f->status, crl->key_id);
 
-		if (rc == E_OK && at != 0 && row != NULL &&
-		    suspension_names(f->v, f->c, output_number(row, "node")))
+		if (crl->older_at != 0 && row != NULL &&
+		    suspension_names(f->v, f->c, row->node))
 			rc = err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 			    "node %llu publishes an older CRL of issuer %s, "
 			    "so its proxies would accept revoked certificates "
 			    "again: see quorate status, or add --force",
-			    (unsigned long long)at,
-			    output_string(crl, "issuer"));
+			    (unsigned long long)crl->older_at, crl->issuer);
 	}
 	return rc;
 }

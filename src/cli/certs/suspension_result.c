@@ -15,7 +15,6 @@
 #include "cli/term/output.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
-#include "json/suspension.h"
 
 #define WAIT_MS 10000
 
@@ -53,26 +52,24 @@ static bool counts(const struct round *r, uint64_t node)
 
 /* ---- Asking ---- */
 
-static enum reach reach_of(const struct round *r, const json_t *status)
+static enum reach reach_of(
+    const struct round *r, const struct node_status *status)
 {
 	const struct ca_suspend *c = &r->sent->command->u.suspend;
 
 	for (size_t i = 0; i < c->n; i++)
-		if ((json_suspension_of_node(status,
+		if ((node_status_suspension(status,
 			 ca_who(r->v, c->nodes[i]).now) == NULL) != is_lift(r))
 			return LACKS;
-	return json_is_true(json_object_get(status, "suspended_published"))
-		   ? PUBLISHED
-		   : UNPUBLISHED;
+	return status->suspended_published.yes ? PUBLISHED : UNPUBLISHED;
 }
 
 /* Without a quorum, or with a later state, waiting changes nothing. */
-static bool is_coming(const struct round *r, const json_t *status)
+static bool is_coming(const struct round *r, const struct node_status *status)
 {
 	return reach_of(r, status) == UNPUBLISHED ||
-	       (reach_of(r, status) == LACKS &&
-		   json_is_true(json_object_get(status, "quorum")) &&
-		   output_number(status, "applied") < r->sent->index);
+	       (reach_of(r, status) == LACKS && status->quorum.yes &&
+		   status->applied < r->sent->index);
 }
 
 static bool is_worth_asking(const struct round *r, size_t server)
@@ -90,15 +87,14 @@ static bool ask(struct client *c, size_t server, void *arg)
 	if (!is_worth_asking(r, server))
 		return false;
 	WAIT_LOOP(w, .limit_ms = WAIT_MS) {
-		json_auto_t *status = NULL;
-		uint64_t id;
+		CLEANUP(node_status_freep) struct node_status *status = NULL;
 
-		if (client_get_json(c, "/v1/status", &status, NULL) != E_OK)
+		if (node_status_get(&status, c, CLIENT_ANY, NULL) != E_OK ||
+		    !counts(r, status->id) ||
+		    (wanted != 0 && wanted != status->id))
 			break;
-		id = output_number(status, "id");
-		if (!counts(r, id) || (wanted != 0 && wanted != id))
-			break;
-		r->heard[server] = (struct heard){id, reach_of(r, status)};
+		r->heard[server] =
+		    (struct heard){status->id, reach_of(r, status)};
 		if (!is_coming(r, status))
 			break;
 	}

@@ -5,7 +5,6 @@
 #include "ca/model/names.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/stranded.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
@@ -18,7 +17,7 @@ struct group {
 /* Of one cluster's certificates.  Times are RFC 3339 in UTC, which compare as
  * texts. */
 struct reading {
-	const json_t *status;
+	const struct node_status *status;
 	const char *refusal;        /* of all its tokens; or "" */
 	const char *tokens_changed; /* or "" */
 	struct ca_cluster allows;   /* only its namespaces are set */
@@ -111,10 +110,10 @@ static bool add_row(json_t *rows, const struct reading *q, const char *cluster,
 }
 
 static enum code add_rows(struct session *s, json_t *rows, struct reading *q,
-    const json_t *changed, struct err *e)
+    const struct changed_cluster *changed, struct err *e)
 {
-	const char *cluster = output_string(changed, "cluster");
-	bool narrowed = json_is_true(json_object_get(changed, "narrowed"));
+	const char *cluster = changed->cluster;
+	bool narrowed = changed->narrowed.yes;
 	bool partial, doubted = q->tokens_changed[0] != '\0';
 	enum code rc;
 
@@ -138,25 +137,26 @@ static enum code add_rows(struct session *s, json_t *rows, struct reading *q,
 	return E_OK;
 }
 
-static enum code add_cluster(
-    struct session *s, json_t *status, const json_t *changed, struct err *e)
+static enum code add_cluster(struct session *s,
+    const struct node_status *status, const struct changed_cluster *changed,
+    json_t *rows, struct err *e)
 {
 	struct reading q = {.status = status,
-	    .refusal = output_string(changed, "refused"),
-	    .tokens_changed = output_string(changed, "tokens_changed"),
+	    .refusal = changed->refused,
+	    .tokens_changed = changed->tokens_changed,
 	    .refused.workloads = json_object(),
 	    .others.workloads = json_object(),
 	    .needed = json_object()};
 	enum code rc;
 
-	q.allows.namespaces_n =
-	    view_spans(json_object_get(changed, "namespaces"),
-		q.allows.namespaces, CA_LIST_MAX);
+	q.allows.namespaces_n = changed->namespaces_n;
+	memcpy(q.allows.namespaces, changed->namespaces,
+	    sizeof(changed->namespaces));
 	if (q.allows.namespaces_n == 0)
 		need(&q, span_str("*"));
 	for (size_t i = 0; i < q.allows.namespaces_n; i++)
 		need(&q, q.allows.namespaces[i]);
-	rc = add_rows(s, json_object_get(status, "unrenewed"), &q, changed, e);
+	rc = add_rows(s, rows, &q, changed, e);
 	json_decref(q.refused.workloads);
 	json_decref(q.others.workloads);
 	json_decref(q.needed);
@@ -164,15 +164,14 @@ static enum code add_cluster(
 }
 
 /* One cluster's error does not hide the workloads of another. */
-enum code unrenewed_add(struct session *s, json_t *status, struct err *e)
+enum code unrenewed_add(struct session *s, const struct node_status *status,
+    json_t *rows, struct err *e)
 {
-	const json_t *changed = json_object_get(status, "changed_clusters");
 	enum code rc = E_OK;
 
-	json_set(status, "unrenewed", json_array());
-	for (size_t i = 0; i < json_array_size(changed); i++) {
-		enum code one = add_cluster(s, status,
-		    json_array_get(changed, i), rc == E_OK ? e : NULL);
+	for (size_t i = 0; i < status->changed_n; i++) {
+		enum code one = add_cluster(s, status, &status->changed[i],
+		    rows, rc == E_OK ? e : NULL);
 
 		rc = rc == E_OK ? one : rc;
 	}

@@ -5,9 +5,9 @@
 
 #include "cli/session/session.h"
 
-/* Adds `unrenewed` (docs/reference/http-api.md) to a GET /v1/status.
+/* Appends the rows of `unrenewed` (docs/reference/http-api.md).
  * Errors: E_EXHAUSTED if it found none in a cluster, but could not read all. */
-enum code unrenewed_add(
-    struct session *s, json_t *status, struct err *e) MUST_CHECK;
+enum code unrenewed_add(struct session *s, const struct node_status *status,
+    json_t *rows, struct err *e) MUST_CHECK;
 
 #endif

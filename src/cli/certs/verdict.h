@@ -6,7 +6,7 @@
 #define QUORATE_CLI_VERDICT_H
 
 #include "ca/model/types.h"
-#include "cli/certs/node_answer.h"
+#include "cli/answers/node_answer.h"
 #include "deny/deny_policy.h"
 
 struct verdict_member {

@@ -13,6 +13,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
 #include "cli/change/everywhere.h"
+#include "cli/cleanup.h"
 #include "cli/session/local.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/survey.h"
@@ -86,15 +87,11 @@ static void new_server(const struct ca_address *to, char out[SERVER_SIZE])
 static enum code ask_once(const struct session *s, const char *server,
     struct span api_key, struct err *e)
 {
-	struct client *c;
-	json_auto_t *o = NULL;
+	CLEANUP(client_closep) struct client *c = NULL;
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
 	enum code rc = session_client_of(s, server, api_key, &c, e);
 
-	if (rc != E_OK)
-		return rc;
-	rc = client_get_json(c, "/v1/status", &o, e);
-	client_close(c);
-	return rc;
+	return rc == E_OK ? node_status_get(&status, c, CLIENT_ANY, e) : rc;
 }
 
 enum code address_probe(const struct session *s, const struct ca_node *node,
@@ -137,10 +134,10 @@ static bool tell_one(struct client *c, size_t server, void *arg)
 	    .type = "application/octet-stream",
 	    .body = ch->signed_msg};
 	CLEANUP(client_answer_free) struct client_answer answer = {0};
-	json_auto_t *status = NULL;
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
 
-	t->rc = client_get_json(c, "/v1/status", &status, &t->why);
-	t->id = output_number(status, "id");
+	t->rc = node_status_get(&status, c, CLIENT_ANY, &t->why);
+	t->id = t->rc == E_OK ? status->id : 0;
 	if (t->rc == E_OK)
 		t->rc = client_call(c, &r, &answer, &t->why);
 	return false;

@@ -35,7 +35,7 @@ static const char *const outcomes[] = {
 struct target {
 	const char *server;
 	uint64_t node; /* 0: whichever answers */
-	json_t *status;
+	struct node_status *status;
 	enum outcome outcome;
 	bool silent;     /* it has cost one timeout, and is not asked again */
 	bool unanswered; /* it may have journaled an earlier copy */
@@ -64,18 +64,12 @@ struct delivery {
 /* ---- Before the command ---- */
 
 /* A node that was cut off before the window was turned off still has one. */
-static bool has_window(const json_t *status)
+static bool has_window(const struct node_status *status)
 {
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		if (json_is_string(json_object_get(row, "may_issue_until")))
+	for (size_t i = 0; i < status->members_n; i++)
+		if (status->members[i].may_issue_offline.yes)
 			return true;
-	}
-	return output_number(json_object_get(status, "offline"), "window_s") >
-	       0;
+	return status->window_s > 0;
 }
 
 enum code deliver_begin(struct session *s, struct err *e)
@@ -84,7 +78,7 @@ enum code deliver_begin(struct session *s, struct err *e)
 	enum code rc = local_choose_urgent(s, &c, e);
 
 	s->urgent = true;
-	if (rc != E_OK || !has_window(c.status))
+	if (rc != E_OK || c.status == NULL || !has_window(c.status))
 		return rc;
 	rc = session_keep(s, s->change->reach.delivery = json_array(), e);
 	return rc == E_OK && !c.quorum ? local_enter(s, &c, e) : rc;
@@ -183,22 +177,21 @@ static enum code find_targets(struct delivery *d, struct err *e)
 
 static bool get_status(struct client *c, struct target *t)
 {
-	json_t *status;
+	struct node_status *status;
 
-	if (client_get_json_at(c, 0, "/v1/status", &status, &t->why) != E_OK) {
+	if (node_status_get(&status, c, 0, &t->why) != E_OK) {
 		t->silent = t->status == NULL;
 		return false;
 	}
-	if (t->node != 0 && output_number(status, "id") != t->node) {
+	if (t->node != 0 && status->id != t->node) {
 		err_set(&t->why, E_CONFLICT, "node %llu answers at %s",
-		    (unsigned long long)output_number(status, "id"), t->server);
-		json_decref(status);
+		    (unsigned long long)status->id, t->server);
+		node_status_free(status);
 		return false;
 	}
-	json_decref(t->status);
+	node_status_free(t->status);
 	t->status = status;
-	t->online = json_is_true(json_object_get(status, "quorum")) &&
-		    !local_is_offline(status);
+	t->online = status->quorum.yes && !status->offline.yes;
 	return true;
 }
 
@@ -231,7 +224,7 @@ static bool try_target(
 	if (!get_status(c, t))
 		return true;
 	t->outcome = t->unanswered ? UNKNOWN : REFUSED;
-	if (d->index != 0 && output_number(t->status, "applied") >= d->index) {
+	if (d->index != 0 && t->status->applied >= d->index) {
 		t->outcome = LOGGED;
 		return true;
 	}
@@ -395,19 +388,6 @@ static enum code try_as_repeat(struct delivery *d, struct err *e)
 
 /* ---- A row for each member ---- */
 
-static const json_t *member_in(const json_t *status, uint64_t node)
-{
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		if (output_number(row, "id") == node)
-			return row;
-	}
-	return NULL;
-}
-
 /* An answer at the member's own address outranks one that claims its ID. */
 static struct target *target_of(struct delivery *d, uint64_t node)
 {
@@ -416,7 +396,8 @@ static struct target *target_of(struct delivery *d, uint64_t node)
 	for (size_t i = 0; i < d->list.n; i++) {
 		struct target *t = &d->targets[i];
 
-		if (t->node != node && output_number(t->status, "id") != node)
+		if (t->node != node &&
+		    (t->status == NULL || t->status->id != node))
 			continue;
 		if (best == NULL ||
 		    (best->outcome == UNREACHABLE && t->status != NULL))
@@ -429,16 +410,16 @@ static struct target *target_of(struct delivery *d, uint64_t node)
 static bool has_applied(struct delivery *d, uint64_t node)
 {
 	WAIT_LOOP(w, .limit_ms = SETTLE_MS, .brief = true) {
-		json_auto_t *status = NULL;
-		const json_t *member;
+		CLEANUP(node_status_freep) struct node_status *status = NULL;
+		const struct member_status *member;
 
-		if (client_get_json(
-			d->s->client, "/v1/status", &status, NULL) != E_OK)
+		if (node_status_get(&status, d->s->client, CLIENT_ANY, NULL) !=
+		    E_OK)
 			break;
-		member = member_in(status, node);
-		if (output_number(member, "applied") >= d->index)
+		member = node_status_member(status, node);
+		if (member->applied >= d->index)
 			return true;
-		if (!json_is_true(json_object_get(member, "reachable")))
+		if (!member->reachable.yes)
 			break;
 	}
 	return false;
@@ -450,8 +431,9 @@ static const char *window_end(const struct delivery *d, uint64_t node)
 	const char *latest = "";
 
 	for (size_t i = 0; i < d->list.n; i++) {
-		const char *until = output_string(
-		    member_in(d->targets[i].status, node), "may_issue_until");
+		const char *until =
+		    node_status_member(d->targets[i].status, node)
+			->may_issue_until;
 
 		if (strcmp(until, latest) > 0)
 			latest = until;
@@ -631,7 +613,7 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	if (index != NULL)
 		*index = d->index;
 	for (size_t i = 0; i < d->list.n; i++) {
-		json_decref(d->targets[i].status);
+		node_status_free(d->targets[i].status);
 		json_decref(d->targets[i].revoked);
 	}
 	free(d);

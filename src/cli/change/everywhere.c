@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/released_text.h"
 #include "cli/term/output.h"
 #include "cli/change/unlisted.h"
 #include "cli/session/view.h"
@@ -68,24 +67,14 @@ bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
  * False: it does not answer, or memory is short. */
 static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
 {
-	json_auto_t *status = NULL;
-	json_t *row;
-	bool ok = true;
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
 	char name[80];
-	size_t i;
 
-	if (client_get_json_at(c, server, "/v1/status", &status, NULL) != E_OK)
+	if (node_status_get(&status, c, server, NULL) != E_OK)
 		return false;
-	snprintf(
-	    name, sizeof(name), "%.63s/*", output_string(status, "cluster"));
-	json_array_foreach(json_object_get(status, "alarms"), i, row)
-	{
-		if (json_is_string(row) &&
-		    released_alarm_is_other_ca(json_string_value(row)))
-			ok = json_object_set_new(
-				 found, name, json_string("other_ca")) == 0;
-	}
-	return ok;
+	snprintf(name, sizeof(name), "%.63s/*", status->cluster);
+	return !status->leaves_mesh_to_other_ca ||
+	       json_object_set_new(found, name, json_string("other_ca")) == 0;
 }
 
 /* found: from names to reasons.  False: memory is short. */
@@ -100,14 +89,12 @@ static bool add_lacking(
 
 static bool has_merged(struct client *c, size_t server, struct backlog *left)
 {
-	json_auto_t *status = NULL;
-	uint64_t n;
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
 
-	if (client_get_json_at(c, server, "/v1/status", &status, NULL) != E_OK)
+	if (node_status_get(&status, c, server, NULL) != E_OK)
 		return false;
-	n = output_number(json_object_get(status, "offline"), "journaled");
-	left->records += n;
-	return n == 0;
+	left->records += status->journaled;
+	return status->journaled == 0;
 }
 
 static bool node_is_out(struct client *c, size_t server, uint64_t index,
@@ -260,7 +247,8 @@ enum code everywhere_wait_lacking(struct session *s, uint64_t index,
 		client_close(c);
 		return err_nomem(e);
 	}
-	WAIT_LOOP(w, .what = "every node to publish the change", .limit_ms = patience_s * 1000ULL, .log = s->err) {
+	WAIT_LOOP(w, .what = "every node to publish the change",
+	    .limit_ms = patience_s * 1000ULL, .log = s->err) {
 		missing = 0;
 		w.left = (struct backlog){0};
 		for (size_t i = 0; i < client_servers(c); i++) {

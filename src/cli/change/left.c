@@ -4,59 +4,38 @@
 
 #include "base/clock.h"
 #include "ca/apply/standing.h"
-#include "cli/term/output.h"
 #include "json/join_request.h"
 
 #define FORCE "--force overrides this check"
 
-static bool says(const json_t *row, const char *field)
-{
-	return json_is_true(json_object_get(row, field));
-}
-
-/* The members, as a node sees them that has just heard from a quorum. */
-static enum code ask(struct session *s, json_t **out, struct err *e)
-{
-	json_t *status;
-	enum code rc =
-	    session_get(s, "/v1/status?consistency=linearizable", &status, e);
-
-	*out = rc == E_OK ? json_object_get(status, "members") : NULL;
-	return rc;
-}
-
 /* ---- A quorum ---- */
 
-/* Who left already does not count, though it may still vote. */
-static bool votes(const json_t *member)
+static bool is_suspended(const struct ca_view *v, const struct member_status *m)
 {
-	return strcmp(output_string(member, "state"), "voter") == 0;
-}
-
-static bool is_suspended(const struct ca_view *v, const json_t *member)
-{
-	return ca_is_suspended(ca_who(v, output_number(member, "id")));
+	return ca_is_suspended(ca_who(v, m->id));
 }
 
 /* A suspended voter is among those of whom a quorum needs most, but nobody may
  * rely on it. */
-static enum code check_quorum(const struct ca_view *v, const json_t *members,
-    uint64_t node, struct err *e)
+static enum code check_quorum(const struct ca_view *v,
+    const struct node_status *st, uint64_t node, struct err *e)
 {
-	size_t i, voters = 0, up = 0;
-	const json_t *row, *away = NULL;
-	bool voter = false;
+	const struct member_status *away = NULL;
+	bool voter = node_status_member(st, node)->state == MEMBER_VOTER;
+	size_t voters = 0, up = 0;
 
-	json_array_foreach(members, i, row)
-	{
-		if (votes(row) && output_number(row, "id") == node)
-			voter = true;
-		else if (votes(row) && says(row, "reachable") &&
-			 !is_suspended(v, row))
+	for (size_t i = 0; i < st->members_n; i++) {
+		const struct member_status *m = &st->members[i];
+
+		/* One that is leaving does not count, though it may still vote.
+		 */
+		if (m->state != MEMBER_VOTER || m->id == node)
+			continue;
+		voters++;
+		if (m->reachable.yes && !is_suspended(v, m))
 			up++;
-		else if (votes(row))
-			away = row;
-		voters += votes(row) && output_number(row, "id") != node;
+		else
+			away = m;
 	}
 	if (!voter || up > voters / 2)
 		return E_OK;
@@ -70,16 +49,14 @@ static enum code check_quorum(const struct ca_view *v, const json_t *members,
 		    "without node %llu, the quorum would depend on node %llu "
 		    "(%s), which is suspended: remove that one "
 		    "first; " FORCE,
-		    (unsigned long long)node,
-		    (unsigned long long)output_number(away, "id"),
-		    output_string(away, "cluster"));
+		    (unsigned long long)node, (unsigned long long)away->id,
+		    away->cluster);
 	return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 	    "removing node %llu would leave no quorum: of the %zu remaining "
 	    "voters, %zu %s reachable. Start node %llu (%s) first, or "
 	    "remove that one; " FORCE,
 	    (unsigned long long)node, voters, up, up == 1 ? "is" : "are",
-	    (unsigned long long)output_number(away, "id"),
-	    output_string(away, "cluster"));
+	    (unsigned long long)away->id, away->cluster);
 }
 
 /* ---- Who issues ---- */
@@ -89,26 +66,25 @@ struct issuers { /* now */
 	bool another, another_for_mesh;
 };
 
-static bool issues(const struct ca_view *v, const json_t *member)
+static bool issues(const struct ca_view *v, const struct member_status *m)
 {
-	return says(member, "issuing") && !is_suspended(v, member);
+	return m->issuing.yes && !is_suspended(v, m);
 }
 
 static struct issuers who_issues(
-    const struct ca_view *v, const json_t *members, uint64_t node)
+    const struct ca_view *v, const struct node_status *st, uint64_t node)
 {
 	struct issuers who = {0};
-	const json_t *row;
-	size_t i;
 
-	json_array_foreach(members, i, row)
-	{
-		if (output_number(row, "id") == node) {
-			who.it = issues(v, row);
-			who.it_doors_only = says(row, "doors_only");
-		} else if (issues(v, row)) {
+	for (size_t i = 0; i < st->members_n; i++) {
+		const struct member_status *m = &st->members[i];
+
+		if (m->id == node) {
+			who.it = issues(v, m);
+			who.it_doors_only = m->doors_only.yes;
+		} else if (issues(v, m)) {
 			who.another = true;
-			who.another_for_mesh |= !says(row, "doors_only");
+			who.another_for_mesh |= m->doors_only.no;
 		}
 	}
 	return who;
@@ -139,15 +115,15 @@ static enum code check_another(
 enum code left_without_node(
     struct session *s, const struct ca_view *v, uint64_t node, struct err *e)
 {
-	json_t *members;
+	const struct node_status *st;
 	struct issuers who;
 	char name[40];
 	enum code rc;
 
-	if ((rc = ask(s, &members, e)) != E_OK ||
-	    (rc = check_quorum(v, members, node, e)) != E_OK)
+	if ((rc = session_status_confirmed(s, &st, e)) != E_OK ||
+	    (rc = check_quorum(v, st, node, e)) != E_OK)
 		return rc;
-	who = who_issues(v, members, node);
+	who = who_issues(v, st, node);
 	snprintf(name, sizeof(name), "node %llu", (unsigned long long)node);
 	return who.it ? check_another(who, name, e) : E_OK;
 }
@@ -173,16 +149,16 @@ enum code left_without_key(struct session *s, const struct ca_view *v,
     const uint8_t key_id[CA_KEY_ID_LEN], struct err *e)
 {
 	const struct ca_issuer *is = ca_view_issuer(v, key_id);
-	json_t *members;
+	const struct node_status *st;
 	char name[80];
 	enum code rc;
 
 	if (is == NULL || !is_in_use(v, is))
 		return E_OK;
-	if ((rc = ask(s, &members, e)) != E_OK)
+	if ((rc = session_status_confirmed(s, &st, e)) != E_OK)
 		return rc;
 	snprintf(name, sizeof(name), "issuer %.*s", SPAN_ARG(is->name));
-	return check_another(who_issues(v, members, is->node), name, e);
+	return check_another(who_issues(v, st, is->node), name, e);
 }
 
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
@@ -202,15 +178,13 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 }
 
 static bool others_sign(
-    const struct ca_view *v, const json_t *members, const char *cluster)
+    const struct ca_view *v, const struct node_status *st, const char *cluster)
 {
-	const json_t *row;
-	size_t i;
+	for (size_t i = 0; i < st->members_n; i++) {
+		const struct member_status *m = &st->members[i];
 
-	json_array_foreach(members, i, row)
-	{
-		if (issues(v, row) && !says(row, "doors_only") &&
-		    strcmp(output_string(row, "cluster"), cluster) != 0)
+		if (issues(v, m) && m->doors_only.no &&
+		    strcmp(m->cluster, cluster) != 0)
 			return true;
 	}
 	return false;
@@ -220,14 +194,15 @@ enum code left_for_mesh(const struct cli_args *a, struct session *s,
     const char *cluster, struct err *e)
 {
 	const struct ca_view *v;
-	json_t *members;
+	const struct node_status *st;
 	enum code rc;
 
 	if (cli_flag(a, "--force"))
 		return E_OK;
-	if (cluster != NULL && ((rc = ask(s, &members, e)) != E_OK ||
-				   (rc = session_seen(s, &v, e)) != E_OK ||
-				   others_sign(v, members, cluster)))
+	if (cluster != NULL &&
+	    ((rc = session_status_confirmed(s, &st, e)) != E_OK ||
+		(rc = session_seen(s, &v, e)) != E_OK ||
+		others_sign(v, st, cluster)))
 		return rc;
 	return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
 	    "no reachable node would be left to issue Istio workload "

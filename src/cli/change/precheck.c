@@ -191,17 +191,11 @@ static enum code fetch_notices(struct client *c, struct buf *out, struct err *e)
 	bool answered = false;
 
 	for (size_t i = 0; i < client_servers(c); i++) {
-		json_auto_t *status = NULL;
+		CLEANUP(node_status_freep) struct node_status *status = NULL;
 
-		if (client_get_json_at(c, i, "/v1/status", &status, &why) ==
-		    E_OK) {
-			const char *text = json_string_value(
-			    json_object_get(status, "crl_notices"));
-
-			answered |=
-			    text == NULL || base64_decode(out, span_str(text),
-						BASE64_STD, &why) == E_OK;
-		}
+		answered |= node_status_get(&status, c, i, &why) == E_OK &&
+			    base64_decode(out, span_str(status->crl_notices),
+				BASE64_STD, &why) == E_OK;
 	}
 	return answered ? buf_check(out, e) : err_copy(e, why.code, &why);
 }

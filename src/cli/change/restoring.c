@@ -12,8 +12,6 @@
 #include "cli/session/local.h"
 #include "cli/session/newest_head.h"
 #include "cli/session/others.h"
-#include "cli/session/view.h"
-#include "cli/term/output.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
 
@@ -26,37 +24,35 @@
 /* ---- Checks ---- */
 
 enum code restoring_find(struct session *s, const struct ca_node *lost,
-    const json_t **row, struct err *e)
+    const struct member_status **row, struct err *e)
 {
+	const struct node_status *status;
 	enum restorable can;
-	json_t *status;
-	enum code rc = session_get(s, "/v1/status", &status, e);
+	enum code rc = session_status(s, &status, e);
 
+	if (rc == E_OK && node_status_member(status, lost->id)->restorable ==
+			      RESTORABLE_NO_COPY)
+		rc = others_merge(s, &status, e);
 	if (rc != E_OK)
 		return rc;
-	*row = view_status_row(status, lost->id);
-	can = restorable_of(json_text(*row, "restorable"));
-	if (can == RESTORABLE_NO_COPY) {
-		if ((rc = others_add(s, status, "/v1/status", e)) != E_OK)
-			return rc;
-		can = restorable_of(json_text(*row, "restorable"));
-	}
+	*row = node_status_member(status, lost->id);
+	can = (*row)->restorable;
 	if (can == RESTORABLE_YES)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
 	    "node %llu (%.*s) cannot be restored, because %s. %s",
 	    (unsigned long long)lost->id, SPAN_ARG(lost->cluster),
 	    restorable_cause(can),
-	    json_is_true(json_object_get(*row, "reachable"))
+	    (*row)->reachable.yes
 		? restorable_fix(can)
 		: "If its volume is lost, replace it: see " OTHERWISE);
 }
 
 /* The operator may reach a node that is only cut off from the others. */
 static enum code check_gone(struct session *s, const struct ca_node *lost,
-    const json_t *row, struct err *e)
+    const struct member_status *row, struct err *e)
 {
-	bool heard = json_is_true(json_object_get(row, "reachable"));
+	bool heard = row->reachable.yes;
 	struct ca_address at;
 
 	ca_address_of(&at, lost);
@@ -75,7 +71,7 @@ static enum code check_others(
     const struct session *s, const struct ca_restore *r, struct err *e)
 {
 	if (s->local == NULL ||
-	    (r->survivor != 0 && output_number(s->local, "id") == r->survivor))
+	    (r->survivor != 0 && s->local->id == r->survivor))
 		return E_OK;
 	if (r->survivor != 0)
 		return err_set(e, E_UNAVAILABLE,
@@ -92,7 +88,7 @@ static enum code check_others(
 static enum code check_clock(
     const struct session *s, const struct ca_restore *r, struct err *e)
 {
-	uint64_t there_ms = output_number(s->local, "clock_ms");
+	uint64_t there_ms = s->local != NULL ? s->local->clock_ms : 0;
 	uint64_t here_ms = clock_unix_ms();
 
 	if (r->survivor == 0 || there_ms <= here_ms + CLOCK_AHEAD_MS)
@@ -108,8 +104,7 @@ static enum code check_clock(
 static bool is_rolled_back(
     const struct session *s, const struct ca_admin *c, struct err *why)
 {
-	return s->local != NULL &&
-	       output_number(s->local, "id") == c->u.restore.survivor &&
+	return s->local != NULL && s->local->id == c->u.restore.survivor &&
 	       newest_head_check(s, s->local, why) != E_OK;
 }
 
@@ -131,21 +126,18 @@ enum code restoring_check_log(
  * seen less. */
 void restoring_tell_log(struct session *s, const struct ca_admin *c)
 {
-	const json_t *head = json_object_get(s->local, "head");
-	const json_t *lost = view_status_row(s->local, c->u.restore.lost);
 	struct err why = {0};
 	char time[32];
 
 	if (c->u.restore.survivor == 0)
 		return;
-	if (head != NULL &&
-	    !json_is_integer(json_object_get(lost, "heard_ms_ago")) &&
-	    output_number(s->local, "id") == c->u.restore.survivor)
+	if (s->local != NULL && s->local->id == c->u.restore.survivor &&
+	    !node_status_member(s->local, c->u.restore.lost)->heard.yes)
 		(void)fprintf(s->err,
 		    "The log goes on from that of node %llu, which ends at %s. "
 		    "Repeat any revocation that was logged later.\n",
 		    (unsigned long long)c->u.restore.survivor,
-		    time_said(time, output_number(head, "time_ms") / 1000));
+		    time_said(time, s->local->head_time_ms / 1000));
 	if (!c->force)
 		return;
 	if (!is_rolled_back(s, c, &why))
@@ -162,7 +154,7 @@ enum code restoring_check(struct session *s, const struct ca_view *v,
 {
 	const struct ca_restore *r = &c->u.restore;
 	const struct ca_node *lost = ca_view_node(v, r->lost);
-	const json_t *row;
+	const struct member_status *row;
 	enum code rc;
 
 	if (lost == NULL || lost->removed)
@@ -184,13 +176,12 @@ static enum code note_survivor(struct session *s, const struct ca_restore *r,
 	const struct survivor_note next = {
 	    r->settled_index, r->survivor, expires_ms};
 	uint64_t other = 0;
-	json_t *status;
-	enum code rc = session_get(s, "/v1/status", &status, e);
+	const struct node_status *status;
+	enum code rc = session_status(s, &status, e);
 
 	if (rc == E_OK)
-		rc = survivor_note_other(s, &next,
-		    output_number(json_object_get(status, "head"), "time_ms"),
-		    &other, e);
+		rc = survivor_note_other(
+		    s, &next, status->head_time_ms, &other, e);
 	if (rc != E_OK)
 		return rc;
 	if (other != 0)
@@ -324,14 +315,14 @@ void restoring_tell_effect(
 void restoring_tell_gap(FILE *f, struct session *s, const struct ca_restore *r)
 {
 	char from[MINUTE_SIZE], until[MINUTE_SIZE];
-	const json_t *row;
-	json_t *status;
+	const struct member_status *row;
+	const struct node_status *status;
 
-	if (session_get(s, "/v1/status", &status, NULL) != E_OK)
+	if (session_status(s, &status, NULL) != E_OK)
 		return;
-	row = view_status_row(status, r->lost);
-	(void)minute_text(from, output_string(row, "complete_until"));
-	(void)minute_text(until, output_string(row, "last_expiry"));
+	row = node_status_member(status, r->lost);
+	(void)minute_text(from, row->complete_until);
+	(void)minute_text(until, row->last_expiry);
 	if (until[0] != '\0')
 		(void)fprintf(f,
 		    "If node %llu issued offline after %s, the log lacks those "

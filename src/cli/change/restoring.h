@@ -8,7 +8,7 @@
 /* That node's row of `members`, as the session's server sees it, if the node
  * can be restored.  Errors: E_CONFLICT with the cause and the next step. */
 enum code restoring_find(struct session *s, const struct ca_node *lost,
-    const json_t **row, struct err *e) MUST_CHECK;
+    const struct member_status **row, struct err *e) MUST_CHECK;
 /* Is the node gone, and can the others carry this command out now?  Its heir is
  * not read. */
 enum code restoring_check(struct session *s, const struct ca_view *v,

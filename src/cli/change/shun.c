@@ -45,40 +45,31 @@ static bool is_named(const struct order *o, uint64_t id)
 
 /* A list replaces the one before: whoever is not on it is heard again.  One
  * that lies could say so of anybody: so it is told who does. */
-static enum code check_kept(const struct order *o, const json_t *status,
-    const char *server, struct err *e)
+static enum code check_kept(const struct order *o,
+    const struct node_status *status, const char *server, struct err *e)
 {
-	const json_t *members = json_object_get(status, "members"), *row;
-	size_t i;
+	for (size_t i = 0; i < status->members_n; i++) {
+		const struct member_status *m = &status->members[i];
 
-	json_array_foreach(members, i, row)
-	{
-		if (o->cmd.u.shun.n > 0 &&
-		    json_is_true(json_object_get(row, "shunned")) &&
-		    strcmp(output_string(row, "state"), "removed") != 0 &&
-		    !is_named(o, output_number(row, "id")))
+		if (o->cmd.u.shun.n > 0 && m->shunned.yes &&
+		    m->state != MEMBER_REMOVED && !is_named(o, m->id))
 			return err_set(e, E_CONFLICT,
 			    "%s reports that node %llu is isolated, and this "
 			    "command would end its isolation: list that node "
-			    "too, or run `quorate member unisolate` first; if you "
+			    "too, or run `quorate member unisolate` first; if "
+			    "you "
 			    "distrust that server, leave it out of --server",
-			    server,
-			    (unsigned long long)output_number(row, "id"));
+			    server, (unsigned long long)m->id);
 	}
 	return E_OK;
 }
 
-static bool shuns_nobody(const json_t *status)
+static bool shuns_nobody(const struct node_status *status)
 {
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		if (json_is_true(json_object_get(row, "shunned")))
+	for (size_t i = 0; i < status->members_n; i++)
+		if (!status->members[i].shunned.no)
 			return false;
-	}
-	return true;
+	return status->members_n > 0;
 }
 
 /* A member that is not named, and not known to have that list; or 0. */
@@ -102,11 +93,10 @@ static enum code ask_all(struct order *o, struct err *e)
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < client_servers(o->client) && rc == E_OK; i++) {
-		json_auto_t *status = NULL;
+		CLEANUP(node_status_freep) struct node_status *status = NULL;
 
-		if (client_get_json_at(
-			o->client, i, "/v1/status", &status, NULL) == E_OK) {
-			o->servers[i].id = output_number(status, "id");
+		if (node_status_get(&status, o->client, i, NULL) == E_OK) {
+			o->servers[i].id = status->id;
 			o->servers[i].agrees =
 			    o->cmd.u.shun.n == 0 && shuns_nobody(status);
 			if (!is_named(o, o->servers[i].id))

@@ -40,30 +40,29 @@ static bool is_waiting(
 	       (earlier && dirty > output_number(crl, "content_index"));
 }
 
-/* The revocation is logged, whether or not this can be read. */
-static bool get_or_warn(struct session *s, const char *path, json_t **out)
+/* The revocation is logged, whether or not the nodes can be asked. */
+static void warn_unchecked(const struct session *s, struct err *why)
 {
-	struct err why = {0};
-
-	if (session_get(s, path, out, &why) == E_OK)
-		return true;
-	(void)err_wrap(&why, why.code,
+	(void)err_wrap(why, why->code,
 	    "warning: cannot check that the revocation reaches every cluster "
 	    "(run quorate status)");
-	output_error(s->err, why.text);
-	return false;
+	output_error(s->err, why->text);
 }
 
 enum code revoke_check_issuers(
     struct session *s, uint64_t index, bool earlier, struct err *e)
 {
+	struct err why = {0};
 	const json_t *crl;
 	json_t *view;
 	size_t i;
 
-	if ((s->change->outcome.revoked == 0 && !earlier) ||
-	    !get_or_warn(s, "/v1/view", &view))
+	if (s->change->outcome.revoked == 0 && !earlier)
 		return E_OK;
+	if (session_get(s, "/v1/view", &view, &why) != E_OK) {
+		warn_unchecked(s, &why);
+		return E_OK;
+	}
 	json_array_foreach(json_object_get(view, "crls"), i, crl)
 	{
 		const char *key_id = output_string(crl, "issuer");
@@ -91,70 +90,66 @@ enum code revoke_check_issuers(
 	return E_OK;
 }
 
-static bool is_absent(const json_t *member)
+static bool is_absent(const struct member_status *m)
 {
-	return json_is_false(json_object_get(member, "reachable")) &&
-	       strcmp(output_string(member, "state"), "removed") != 0;
+	return !m->reachable.yes && m->state != MEMBER_REMOVED;
 }
 
-/* Only the CRL of the issuer that has renewed a certificate can list it. */
-static void warn_unsigned(const struct session *s, const json_t *status)
+static bool owes_crl(
+    const struct node_status *st, const struct member_status *m)
 {
-	const json_t *crl, *m;
+	for (size_t i = 0; i < st->crls_n; i++) {
+		const struct crl_status *crl = &st->crls[i];
+
+		if (crl->due.yes && crl->number != 0 && !crl->issuer_revoked &&
+		    strcmp(crl->issuer, m->cluster) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Only the CRL of the issuer that has renewed a certificate can list it.  NULL:
+ * no node gave its status. */
+static const struct node_status *warn_unsigned(struct session *s)
+{
+	const struct node_status *st;
 	struct err text = {0};
-	size_t i, k;
 
-	json_array_foreach(json_object_get(status, "members"), i, m)
-	{
-		bool due = false;
+	if (session_status(s, &st, &text) != E_OK)
+		warn_unchecked(s, &text);
+	for (size_t i = 0; st != NULL && i < st->members_n; i++) {
+		const struct member_status *m = &st->members[i];
 
-		json_array_foreach(json_object_get(status, "crls"), k, crl)
-		{
-			due |= json_is_true(json_object_get(crl, "due")) &&
-			       output_number(crl, "number") != 0 &&
-			       strcmp(output_string(crl, "state"), "revoked") !=
-				   0 &&
-			       json_equal(json_object_get(crl, "issuer"),
-				   json_object_get(m, "cluster"));
-		}
-		if (!due || !is_absent(m) ||
-		    json_is_true(json_object_get(m, "suspended")))
+		if (!owes_crl(st, m) || !is_absent(m) || m->suspended.yes)
 			continue;
 		(void)err_set(&text, E_UNAVAILABLE,
 		    "warning: every cluster still accepts any renewal by the "
-		    "node of cluster %s, until that node is back and signs "
-		    "a CRL",
-		    output_string(m, "cluster"));
+		    "node of cluster %s, until that node is back and signs a "
+		    "CRL",
+		    m->cluster);
 		output_error(s->err, text.text);
 	}
+	return st;
 }
 
 void unlisted_warn_renewals(struct session *s)
 {
-	json_t *status;
-
-	if (get_or_warn(s, "/v1/status", &status))
-		warn_unsigned(s, status);
+	(void)warn_unsigned(s);
 }
 
 void unlisted_warn_absent(struct session *s)
 {
-	json_t *status, *m;
+	const struct node_status *st = warn_unsigned(s);
 	struct err text = {0};
-	size_t i;
 
-	if (!get_or_warn(s, "/v1/status", &status))
-		return;
-	warn_unsigned(s, status);
-	json_array_foreach(json_object_get(status, "members"), i, m)
-	{
-		if (!is_absent(m))
+	for (size_t i = 0; st != NULL && i < st->members_n; i++) {
+		if (!is_absent(&st->members[i]))
 			continue;
 		(void)err_set(&text, E_UNAVAILABLE,
 		    "warning: the node of cluster %s is not with the "
 		    "quorum, so that cluster accepts the issuer until the node "
 		    "is back or replaced",
-		    output_string(m, "cluster"));
+		    st->members[i].cluster);
 		output_error(s->err, text.text);
 	}
 }

@@ -198,7 +198,7 @@ enum code endpoint_open_list(
 
 	if (rc != E_OK || cli_flag(a, "--require-quorum") ||
 	    (rc = local_choose(*out, &c, e)) != E_OK || c.quorum ||
-	    !any_polled(json_object_get(c.status, "federation")))
+	    c.status == NULL || !c.status->polls_endpoints)
 		return rc;
 	if ((rc = local_enter(*out, &c, e)) == E_OK)
 		local_warn(*out);
@@ -216,7 +216,7 @@ enum code endpoint_add_status(
 	*polled = any_polled(bundles);
 	if (!*polled)
 		return E_OK;
-	if ((rc = session_get(s, "/v1/status", &status, e)) == E_OK)
+	if ((rc = session_get(s, STATUS_PATH, &status, e)) == E_OK)
 		rc = session_get(s, "/v1/view", &view, e);
 	for (size_t i = 0; rc == E_OK && i < json_array_size(bundles); i++) {
 		json_t *row = json_array_get(bundles, i);

@@ -21,7 +21,7 @@ static enum code add_rows_of(
 
 	(void)server_name(n->api_addresses[0], n->api_port, name, sizeof(name));
 	if ((rc = session_client(s, &server, 1, 0, &c, e)) == E_OK)
-		rc = client_get_json_at(c, 0, "/v1/status", &status, e);
+		rc = client_get_json_at(c, 0, STATUS_PATH, &status, e);
 	json_array_foreach(json_object_get(status, "bundle_endpoints"), i, row)
 	{
 		json_object_set_new(row, "cluster", json_span(n->cluster));

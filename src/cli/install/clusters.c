@@ -9,7 +9,6 @@
 #include "base/text.h"
 #include "cli/install/install.h"
 #include "cli/install/objects.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
@@ -419,7 +418,7 @@ static enum code check_is_there(
 {
 	const struct ca_node *member;
 	const struct ca_view *v;
-	json_auto_t *status = NULL;
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
 	bool there = true;
 	enum code rc;
 
@@ -428,10 +427,8 @@ static enum code check_is_there(
 	if ((rc = session_seen(in->s, &v, e)) != E_OK ||
 	    (member = domain_member(v, s->n->name)) == NULL || member->removed)
 		return rc;
-	rc = client_get_json(in->s->client, "/v1/status", &status, e);
-	if (rc == E_OK &&
-	    json_is_true(json_object_get(
-		view_status_row(status, member->id), "reachable")))
+	rc = node_status_get(&status, in->s->client, CLIENT_ANY, e);
+	if (rc == E_OK && node_status_member(status, member->id)->reachable.yes)
 		rc = site_has(
 		    &s->kubectl, "statefulset", DOMAIN_RELEASE, &there, e);
 	return rc != E_OK || there

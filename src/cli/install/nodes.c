@@ -2,19 +2,17 @@
 #include <string.h>
 
 #include "cli/install/install.h"
-#include "cli/session/view.h"
-#include "cli/term/output.h"
 #include "cli/term/wait.h"
 
 enum progress { REMOVED, SERVING, STARTING, JOINING, SILENT };
 
 /* A node that was removed has been reported as drift. */
 static enum code progress_of(struct install *in, struct site *s,
-    const json_t *status, enum progress *out, struct err *e)
+    const struct node_status *status, enum progress *out, struct err *e)
 {
 	const struct ca_node *n;
 	const struct ca_view *v;
-	const json_t *row;
+	const struct member_status *row;
 	bool settled = false;
 	enum code rc = session_seen(in->s, &v, e);
 
@@ -23,10 +21,10 @@ static enum code progress_of(struct install *in, struct site *s,
 	    n->removed)
 		return rc;
 	*out = SERVING;
-	row = view_status_row(status, n->id);
-	if (strcmp(output_string(row, "state"), "voter") != 0)
+	row = node_status_member(status, n->id);
+	if (row->state != MEMBER_VOTER)
 		*out = JOINING;
-	else if (!json_is_true(json_object_get(row, "reachable")))
+	else if (!row->reachable.yes)
 		*out = SILENT;
 	else if ((rc = site_is_settled(s, &settled, e)) == E_OK && !settled)
 		*out = STARTING;
@@ -37,8 +35,8 @@ static enum code progress_of(struct install *in, struct site *s,
 static enum code look(struct install *in, enum progress each[DOMAIN_NODES_MAX],
     enum progress *worst, struct err *e)
 {
-	json_auto_t *status = NULL;
-	enum code rc = client_get_json(in->s->client, "/v1/status", &status, e);
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
+	enum code rc = node_status_get(&status, in->s->client, CLIENT_ANY, e);
 
 	*worst = SERVING;
 	for (size_t i = 0; rc == E_OK && i < in->sites_n; i++) {

@@ -483,13 +483,15 @@ enum code successors_check_ml_dsa(
 	     i++) {
 		struct err why = {0};
 		json_auto_t *o = NULL;
+		CLEANUP(node_status_freep) struct node_status *st = NULL;
 		enum code one;
 
 		if (v->nodes[i].removed)
 			continue;
-		one = ask_node(s, v, &v->nodes[i], "/v1/status", &o, &why);
+		one = ask_node(s, v, &v->nodes[i], STATUS_PATH, &o, &why);
 		if (one == E_OK &&
-		    json_array_size(json_object_get(o, "lacks")) > 0)
+		    (one = node_status_read(&st, o, &why)) == E_OK &&
+		    !st->lacks_key_types.no)
 			one = err_set(&why, E_CONFLICT,
 			    "run it with OpenSSL 3.5 or later first");
 		if ((one = of_node(&v->nodes[i], one, &why)) != E_OK)

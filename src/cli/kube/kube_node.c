@@ -239,7 +239,8 @@ enum code kube_node_asked(
 enum code kube_node_request(struct kube_node *k, const struct join_token *t,
     struct join_request *r, struct err *e)
 {
-	WAIT_LOOP(w, .what = "the node's join request", .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
+	WAIT_LOOP(w, .what = "the node's join request",
+	    .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
 		json_auto_t *secret = NULL;
 		json_t *data;
 		enum code rc = kubectl_get(&k->kubectl, "secret",
@@ -290,7 +291,8 @@ static enum code check_keys(struct kube_node *k, const json_t *secret,
 static enum code wait_taken(struct kube_node *k, const struct join_token *t,
     const json_t *founding, struct err *e)
 {
-	WAIT_LOOP(w, .what = "the node to start with its identity", .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
+	WAIT_LOOP(w, .what = "the node to start with its identity",
+	    .limit_ms = KUBE_NODE_PATIENCE_S * 1000ULL) {
 		json_auto_t *secret = NULL;
 		enum code rc = kubectl_get(&k->kubectl, "secret",
 		    k->config.kubernetes_identity, &secret, e);

@@ -40,7 +40,7 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	size_t i;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_get(s, "/v1/status", &o, e)) != E_OK)
+	if (rc != E_OK || (rc = session_get(s, STATUS_PATH, &o, e)) != E_OK)
 		return rc;
 	if (a->form != FORM_JSON && json_is_false(json_object_get(o, "quorum")))
 		fprintf(a->err,
@@ -118,13 +118,12 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 /* The node that leads, as somebody with a quorum sees it; 0: nobody. */
 static uint64_t leader_now(struct session *s)
 {
-	json_auto_t *o = NULL;
-	uint64_t id = 0;
+	CLEANUP(node_status_freep) struct node_status *st = NULL;
 
-	if (client_get_json(s->client, "/v1/status", &o, NULL) == E_OK &&
-	    json_is_true(json_object_get(o, "quorum")))
-		id = output_number(o, "leader");
-	return id;
+	return node_status_get(&st, s->client, CLIENT_ANY, NULL) == E_OK &&
+		       st->quorum.yes
+		   ? st->leader
+		   : 0;
 }
 
 static enum code post_transfer(struct session *s, uint64_t to, struct err *e)
@@ -148,7 +147,8 @@ static enum code transfer(
 
 	if (rc != E_OK)
 		return rc;
-	WAIT_LOOP(w, .what = "the leadership transfer", .limit_ms = TRANSFER_MS, .pause_ms = 100) {
+	WAIT_LOOP(w, .what = "the leadership transfer", .limit_ms = TRANSFER_MS,
+	    .pause_ms = 100) {
 		*now = leader_now(s);
 		if (*now != 0 && (to != 0 ? *now == to : *now != was))
 			return E_OK;

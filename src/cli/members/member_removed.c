@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/issuers/issuer_share.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
@@ -17,20 +16,20 @@
 
 /* Believes a node that has a quorum, and the removed one only that it has left.
  * True: no other node needs to be asked. */
-static bool take_status(struct member_removed *m, const json_t *status)
+static bool take_status(struct member_removed *m, const struct node_status *st)
 {
-	const json_t *row = view_status_row(status, m->id);
-	bool own = output_number(status, "id") == m->id;
+	const struct member_status *row = node_status_member(st, m->id);
+	bool own = st->id == m->id;
+	/* A status omits the oldest removed nodes. */
+	bool omitted = row->id == 0 && st->members_n > 0;
 
-	if ((!own && !json_is_true(json_object_get(status, "quorum"))) ||
-	    (row != NULL &&
-		strcmp(output_string(row, "state"), "removed") != 0))
+	if ((!own && !st->quorum.yes) ||
+	    (row->state != MEMBER_REMOVED && !omitted))
 		return false;
 	m->left = true;
 	if (m->until[0] == '\0')
 		return true;
-	m->complete =
-	    !own && json_is_null(json_object_get(row, "may_issue_until"));
+	m->complete = !own && row->may_issue_offline.no;
 	if (m->complete)
 		m->until[0] = '\0';
 	return !own;
@@ -41,11 +40,10 @@ static bool has_left(struct session *s, struct member_removed *m)
 	bool done = false;
 
 	for (size_t i = 0; i < client_servers(s->client) && !done; i++) {
-		json_auto_t *o = NULL;
+		CLEANUP(node_status_freep) struct node_status *st = NULL;
 
-		done = client_get_json_at(
-			   s->client, i, "/v1/status", &o, NULL) == E_OK &&
-		       take_status(m, o);
+		done = node_status_get(&st, s->client, i, NULL) == E_OK &&
+		       take_status(m, st);
 	}
 	return m->left;
 }
@@ -64,10 +62,9 @@ static void wait_left(struct session *s, struct member_removed *m)
 static void signs_until(
     struct session *s, uint64_t window_s, uint64_t id, char out[32])
 {
-	json_t *status = NULL;
-	const json_t *row;
+	const struct node_status *status;
+	const struct member_status *row;
 	const char *known;
-	struct err why = {0};
 
 	out[0] = '\0';
 	if (window_s != 0)
@@ -77,10 +74,10 @@ static void signs_until(
 							  : SIGNER_LEASE_S));
 	/* A witness node signs nothing, and one that is cut off may know a
 	 * longer window.  The removal does not depend on this answer. */
-	if (session_get(s, "/v1/status", &status, &why) != E_OK ||
-	    (row = view_status_row(status, id)) == NULL)
+	if (session_status(s, &status, NULL) != E_OK ||
+	    (row = node_status_member(status, id))->id == 0)
 		return;
-	known = output_string(row, "may_issue_until");
+	known = row->may_issue_until;
 	if (known[0] == '\0' || strcmp(known, out) > 0)
 		(void)snprintf(out, 32, "%s", known);
 }

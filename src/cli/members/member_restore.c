@@ -78,12 +78,11 @@ static enum code find_lost(struct restore *r, struct err *e)
 
 static enum code find_copy(struct restore *r, struct err *e)
 {
-	const json_t *row;
+	const struct member_status *row;
 	enum code rc = restoring_find(r->s, r->lost, &row, e);
 
 	if (rc == E_OK)
-		r->has_copy = json_key_source_take(
-		    json_object_get(row, "key_copy"), &r->copy);
+		r->has_copy = json_key_source_take(row->key_copy, &r->copy);
 	return rc;
 }
 

@@ -46,14 +46,14 @@ static void note_own_version(json_t *members, const json_t *status)
  * member's version.  *out is the session's. */
 static enum code ask(struct session *s, json_t **out, struct err *e)
 {
-	enum code rc = session_get(s, "/v1/status", out, e);
+	enum code rc = session_get(s, STATUS_PATH, out, e);
 
 	for (size_t i = 0;
 	     rc == E_OK && !knows_levels(*out) && i < client_servers(s->client);
 	     i++) {
 		json_t *o;
 
-		if (client_get_json_at(s->client, i, "/v1/status", &o, NULL) !=
+		if (client_get_json_at(s->client, i, STATUS_PATH, &o, NULL) !=
 			E_OK ||
 		    (rc = session_keep(s, o, e)) != E_OK)
 			continue;

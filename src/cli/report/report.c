@@ -169,7 +169,7 @@ static enum code read_from_nodes(
 	rc = session_why(s, snapshot_save(a, s, path, &saved, e), e);
 	if (rc != E_OK)
 		return rc;
-	if ((rc = session_get(s, "/v1/status", &status, e)) == E_OK) {
+	if ((rc = session_get(s, STATUS_PATH, &status, e)) == E_OK) {
 		r->members = json_incref(json_object_get(status, "members"));
 		rc = read_log(r, path, e);
 	}

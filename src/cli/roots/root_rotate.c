@@ -395,11 +395,10 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
 
 static bool has_new_backup(struct session *s)
 {
-	json_t *status;
+	const struct node_status *status;
 
-	return session_get(s, "/v1/status", &status, NULL) == E_OK &&
-	       json_is_string(json_object_get(status, "last_backup")) &&
-	       json_is_false(json_object_get(status, "last_backup_outdated"));
+	return session_status(s, &status, NULL) == E_OK &&
+	       status->has_backup.yes && status->backup_outdated.no;
 }
 
 static void tell_remains(const struct rotation *r, const struct ca_view *v)

@@ -43,18 +43,14 @@ static enum code await_nodes(
 static enum code find_due(struct preview *p, struct session *s,
     const struct ca_view *v, struct err *e)
 {
-	const json_t *wait;
-	json_t *status;
-	uint64_t ms;
-	enum code rc = session_get(s, "/v1/status", &status, e);
+	const struct node_status *status;
+	enum code rc = session_status(s, &status, e);
 
 	if (rc != E_OK)
 		return rc;
 	p->due_ms = rotation_next_step_ms(s, v);
-	wait = output_find(json_object_get(status, "ends"), "what",
-	    "wait in the root's rotation");
-	if (time_read(json_text(wait, "ends"), &ms) && ms > p->due_ms)
-		p->due_ms = ms;
+	if (status->rotation_due_ms > p->due_ms)
+		p->due_ms = status->rotation_due_ms;
 	return E_OK;
 }
 

@@ -7,7 +7,6 @@
 #include "cli/session/survey.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
-#include "json/suspension.h"
 
 #define CURRENT_MS 1000
 
@@ -36,9 +35,15 @@ static size_t asked_first(const struct client *c)
 	return i;
 }
 
-static bool suspends(const json_t *status, const json_t *of)
+/* NULL unless the answer can be read. */
+static struct node_status *status_in(const struct client_answer *a)
 {
-	return json_suspension_of_node(status, output_number(of, "id")) != NULL;
+	struct node_status *st = NULL;
+	json_auto_t *o = NULL;
+
+	if (a->body.len > 0 && client_answer_json(a, &o, NULL) == E_OK)
+		(void)!node_status_read(&st, o, NULL);
+	return st;
 }
 
 /* A stolen node does not know that it is suspended, and its status would advise
@@ -46,12 +51,12 @@ static bool suspends(const json_t *status, const json_t *of)
 static bool outranks(
     const struct client_answer *other, const struct client_answer *first)
 {
-	json_auto_t *a = NULL, *b = NULL;
+	CLEANUP(node_status_freep) struct node_status *a = status_in(other);
+	CLEANUP(node_status_freep) struct node_status *b = status_in(first);
 
-	return other->body.len > 0 &&
-	       client_answer_json(other, &a, NULL) == E_OK &&
-	       client_answer_json(first, &b, NULL) == E_OK && suspends(a, b) &&
-	       !suspends(b, a);
+	return a != NULL && b != NULL &&
+	       node_status_suspension(a, b->id) != NULL &&
+	       node_status_suspension(b, a->id) == NULL;
 }
 
 /* The servers from `began` up to the one that gave *out have been asked. */

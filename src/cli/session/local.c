@@ -16,29 +16,22 @@
 /* ---- Choosing a node ---- */
 
 struct probe {
-	json_t *status; /* NULL: it gave none */
+	struct node_status *status; /* NULL: it gave none */
 	bool quorum;
 };
 
-bool local_is_offline(const json_t *status)
-{
-	return json_is_string(
-	    json_object_get(json_object_get(status, "offline"), "since"));
-}
-
 static bool answers(struct client *c, struct probe *p)
 {
-	return client_get_json(c, "/v1/status", &p->status, NULL) == E_OK;
+	return node_status_get(&p->status, c, CLIENT_ANY, NULL) == E_OK;
 }
 
 static bool confirms(struct client *c, struct probe *p)
 {
-	json_t *confirmed = NULL;
+	struct node_status *confirmed;
 
-	p->quorum = client_get_json(c, "/v1/status?consistency=linearizable",
-			&confirmed, NULL) == E_OK;
+	p->quorum = node_status_get_confirmed(&confirmed, c, NULL) == E_OK;
 	if (p->quorum) {
-		json_decref(p->status);
+		node_status_free(p->status);
 		p->status = confirmed;
 	}
 	return p->quorum;
@@ -57,8 +50,7 @@ static bool probe_unless_cut_off(struct client *c, size_t server, void *arg)
 	struct probe *p = (struct probe *)arg + server;
 
 	return answers(c, p) &&
-	       !(local_is_offline(p->status) &&
-		   session_lacks_voters(p->status)) &&
+	       !(p->status->offline.yes && session_lacks_voters(p->status)) &&
 	       confirms(c, p);
 }
 
@@ -66,17 +58,13 @@ static bool glance_at_server(struct client *c, size_t server, void *arg)
 {
 	struct probe *p = (struct probe *)arg + server;
 
-	return answers(c, p) &&
-	       json_is_true(json_object_get(p->status, "quorum")) &&
-	       confirms(c, p);
+	return answers(c, p) && p->status->quorum.yes && confirms(c, p);
 }
 
 /* Of two that are equally far, one that issues also knows its journal. */
-static uint64_t rank(const json_t *status)
+static uint64_t rank(const struct node_status *st)
 {
-	return 2 * output_number(status, "applied") +
-	       (status != NULL &&
-		   output_string(status, "issuing_why")[0] == '\0');
+	return st != NULL ? 2 * st->applied + st->issuing.yes : 0;
 }
 
 static bool is_better(const struct probe *p, const struct local_choice *best)
@@ -111,9 +99,8 @@ static enum code choose(
 	for (size_t i = 0; i < s->servers_n; i++) {
 		const struct probe *p = &probes[i];
 
-		if (p->status != NULL && session_keep(s, p->status, e) != E_OK)
-			rc = E_NOMEM;
-		else if (is_better(p, out))
+		(void)session_keep_status(s, p->status);
+		if (is_better(p, out))
 			*out = (struct local_choice){p->status, i, p->quorum};
 	}
 	return rc == E_OK && out->quorum
@@ -176,25 +163,22 @@ static const char *when(char out[80], uint64_t time_ms)
 
 static void warn_node(const struct session *s)
 {
-	const json_t *head = json_object_get(s->local, "head");
 	char time[80];
 
 	fprintf(s->err,
 	    "quorate: warning: no node with a quorum answered, so this is the "
 	    "local state of node %llu (",
-	    (unsigned long long)output_number(s->local, "id"));
-	output_text(s->err, output_string(s->local, "cluster"));
+	    (unsigned long long)s->local->id);
+	output_text(s->err, s->local->cluster);
 	fprintf(s->err, ") at %s. Its log ends at %s.\n",
-	    client_answered(s->client),
-	    when(time, output_number(head, "time_ms")));
+	    client_answered(s->client), when(time, s->local->head_time_ms));
 }
 
 static void tell_log(const struct session *s)
 {
 	fprintf(s->err, "  Its last log index is %llu.\n",
-	    (unsigned long long)output_number(
-		json_object_get(s->local, "head"), "index"));
-	if (output_number(json_object_get(s->local, "offline"), "window_s") > 0)
+	    (unsigned long long)s->local->head_index);
+	if (s->local->window_s > 0)
 		fputs("  What it has journaled is marked as not yet logged. "
 		      "Each node has its own journal (--server).\n",
 		    s->err);

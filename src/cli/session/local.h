@@ -14,10 +14,10 @@
 
 /* What the session's servers say of themselves. */
 struct local_choice {
-	/* GET /v1/status of the best server, owned by the session: one with a
+	/* The status of the best server, owned by the session: one with a
 	 * quorum, or else the one with the longest state.  NULL: none gave it.
 	 */
-	const json_t *status;
+	const struct node_status *status;
 	size_t server;
 	bool quorum; /* a quorum confirmed a read there */
 };
@@ -34,9 +34,6 @@ enum code local_choose_now(
 /* The same, without waiting at an offline node that can elect no leader. */
 enum code local_choose_urgent(
     struct session *s, struct local_choice *out, struct err *e) MUST_CHECK;
-
-/* By its GET /v1/status. */
-bool local_is_offline(const json_t *status);
 
 /* From now on the session reads only that server's local state, saves nothing
  * in the operator directory, and submits nothing to the log. */

@@ -112,10 +112,10 @@ void newest_head_note(struct session *s, const struct ca_head *head)
 }
 
 enum code newest_head_check(
-    const struct session *s, const json_t *status, struct err *e)
+    const struct session *s, const struct node_status *status, struct err *e)
 {
 	const struct ca_head seen = newest_head_recall(s);
-	uint64_t last = output_number(status, "last_index");
+	uint64_t last = status->last_index;
 	char time[32];
 
 	if (read_file(s).tree_size == 0 && datadir_has(s->dir, NEWEST_HEAD))
@@ -123,15 +123,14 @@ enum code newest_head_check(
 		    "%s/" NEWEST_HEAD " cannot be read, so it is not known "
 		    "whether the volume of node %llu is an earlier copy that "
 		    "lacks revocations",
-		    s->dir, (unsigned long long)output_number(status, "id"));
-	if (last >= seen.index || output_number(json_object_get(status, "head"),
-				      "time_ms") > seen.time_ms)
+		    s->dir, (unsigned long long)status->id);
+	if (last >= seen.index || status->head_time_ms > seen.time_ms)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
 	    "the log of node %llu ends at index %llu, but you have seen index "
 	    "%llu, of %s. Its volume is an earlier copy, and the revocations "
 	    "since then would be lost",
-	    (unsigned long long)output_number(status, "id"),
-	    (unsigned long long)last, (unsigned long long)seen.index,
+	    (unsigned long long)status->id, (unsigned long long)last,
+	    (unsigned long long)seen.index,
 	    time_said(time, seen.time_ms / 1000));
 }

@@ -14,7 +14,7 @@ void newest_head_note(struct session *s, const struct ca_head *head);
 struct ca_head newest_head_recall(const struct session *s);
 /* E_CONFLICT if the log of the node with that GET /v1/status ends before the
  * head that was kept, or if that head cannot be read. */
-enum code newest_head_check(
-    const struct session *s, const json_t *status, struct err *e) MUST_CHECK;
+enum code newest_head_check(const struct session *s,
+    const struct node_status *status, struct err *e) MUST_CHECK;
 
 #endif

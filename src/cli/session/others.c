@@ -323,6 +323,19 @@ enum code others_add(
 	return rc;
 }
 
+enum code others_merge(
+    struct session *s, const struct node_status **st, struct err *e)
+{
+	json_auto_t *o = json_deep_copy((*st)->json);
+	struct node_status *merged;
+	enum code rc =
+	    o != NULL ? others_add(s, o, STATUS_PATH, e) : err_nomem(e);
+
+	if (rc == E_OK && (rc = node_status_read(&merged, o, e)) == E_OK)
+		*st = session_keep_status(s, merged);
+	return rc;
+}
+
 /* ---- Deny rules ---- */
 
 static enum code ask_about(
@@ -332,7 +345,8 @@ static enum code ask_about(
 	enum code rc;
 
 	*status = NULL;
-	buf_printf(&path, "/v1/status?consistency=%s", session_consistency(s));
+	buf_printf(
+	    &path, STATUS_PATH "?consistency=%s", session_consistency(s));
 	if (rule != NULL)
 		url_query_add(&path, "deny_rule", span_str(rule));
 	(void)buf_add_u8(&path, 0);

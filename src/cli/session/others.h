@@ -12,6 +12,9 @@
  * gave no answer. Errors: as survey_run(). */
 enum code others_add(const struct session *s, json_t *status, const char *path,
     struct err *e) MUST_CHECK;
+/* Replaces *st, a status of the session's, by one that has those additions. */
+enum code others_merge(
+    struct session *s, const struct node_status **st, struct err *e) MUST_CHECK;
 
 /* The deny rules that outlast their lifted blocks at any node that answers, as
  * in `deny_rules.held` of a status.  rule: one that must not be left out, or

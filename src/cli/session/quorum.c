@@ -1,53 +1,41 @@
 /* quorum.c -- without a quorum no command gets far: who is missing, then. */
 #include <string.h>
 
-#include "cli/term/output.h"
 #include "cli/session/session.h"
 
-static bool votes(const json_t *member)
+static bool is_missing(const struct member_status *m)
 {
-	return strcmp(output_string(member, "state"), "voter") == 0;
+	return m->state == MEMBER_VOTER && !m->reachable.yes;
 }
 
-static bool is_missing(const json_t *member)
+static size_t count_voters(const struct node_status *st, size_t *missing)
 {
-	return votes(member) &&
-	       !json_is_true(json_object_get(member, "reachable"));
-}
+	size_t voters = 0;
 
-static size_t count(const json_t *members, bool (*is)(const json_t *member))
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < json_array_size(members); i++)
-		n += is(json_array_get(members, i));
-	return n;
-}
-
-bool session_lacks_voters(const json_t *status)
-{
-	const json_t *members = json_object_get(status, "members");
-	size_t missing = count(members, is_missing);
-
-	return !json_is_true(json_object_get(status, "quorum")) &&
-	       missing >= (count(members, votes) + 1) / 2 && missing > 0;
-}
-
-/* "node 2 (west), node 3 (south)"; returns how many. */
-static size_t name_missing(const json_t *members, struct buf *names)
-{
-	const json_t *row;
-	size_t i, n = 0;
-
-	json_array_foreach(members, i, row)
-	{
-		if (is_missing(row))
-			buf_printf(names, "%snode %llu (%.63s)",
-			    n++ > 0 ? ", " : "",
-			    (unsigned long long)output_number(row, "id"),
-			    output_string(row, "cluster"));
+	*missing = 0;
+	for (size_t i = 0; i < st->members_n; i++) {
+		voters += st->members[i].state == MEMBER_VOTER;
+		*missing += is_missing(&st->members[i]);
 	}
-	return n;
+	return voters;
+}
+
+bool session_lacks_voters(const struct node_status *st)
+{
+	size_t missing, voters = count_voters(st, &missing);
+
+	return !st->quorum.yes && missing >= (voters + 1) / 2 && missing > 0;
+}
+
+/* "node 2 (west), node 3 (south)" */
+static void name_missing(const struct node_status *st, struct buf *names)
+{
+	for (size_t i = 0; i < st->members_n; i++)
+		if (is_missing(&st->members[i]))
+			buf_printf(names, "%snode %llu (%.63s)",
+			    names->len > 0 ? ", " : "",
+			    (unsigned long long)st->members[i].id,
+			    st->members[i].cluster);
 }
 
 /* Does the reason of any server have these words of OpenSSL's? */
@@ -88,18 +76,16 @@ static enum code suggest_server(
 
 enum code session_why(struct session *s, enum code rc, struct err *e)
 {
-	const json_t *members;
 	CLEANUP(buf_free) struct buf names = {0};
-	json_auto_t *status = NULL;
+	CLEANUP(node_status_freep) struct node_status *status = NULL;
 	size_t missing, voters;
 
 	/* Exhausted: a node refused what it could not have logged. */
 	if ((rc != E_UNAVAILABLE && rc != E_EXHAUSTED) ||
-	    client_get_json(s->client, "/v1/status", &status, NULL) != E_OK)
+	    node_status_get(&status, s->client, CLIENT_ANY, NULL) != E_OK)
 		return suggest_server(s, rc, e);
-	members = json_object_get(status, "members");
-	voters = count(members, votes);
-	missing = name_missing(members, &names);
+	voters = count_voters(status, &missing);
+	name_missing(status, &names);
 	if (session_lacks_voters(status) && !names.failed)
 		err_set(e, rc,
 		    "there is no quorum: %s sees %zu of %zu voters, and more "

@@ -362,6 +362,10 @@ void session_close(struct session *s)
 	ca_replay_close(s->trust);
 	json_decref(s->kept);
 	json_decref(s->answers);
+	for (struct node_status *st; (st = s->statuses) != NULL;) {
+		s->statuses = st->next;
+		node_status_free(st);
+	}
 	EVP_PKEY_free(s->key);
 	EVP_PKEY_free(s->root_key);
 	for (size_t i = 0; i < s->servers_n; i++)
@@ -381,7 +385,8 @@ enum code session_call(struct session *s, const struct client_request *r,
 {
 	struct err why = {0};
 
-	WAIT_LOOP(w, .what = "a node that limits the rate of requests", .limit_ms = RATION_MS, .pause_ms = 1000) {
+	WAIT_LOOP(w, .what = "a node that limits the rate of requests",
+	    .limit_ms = RATION_MS, .pause_ms = 1000) {
 		enum code rc = client_call(s->client, r, out, &why);
 
 		if (rc == E_OK)
@@ -398,6 +403,36 @@ enum code session_get(
 	enum code rc = client_get_json(s->client, path, out, e);
 
 	return rc == E_OK ? session_keep(s, *out, e) : session_why(s, rc, e);
+}
+
+const struct node_status *session_keep_status(
+    struct session *s, struct node_status *st)
+{
+	if (st != NULL) {
+		st->next = s->statuses;
+		s->statuses = st;
+	}
+	return st;
+}
+
+enum code session_status(
+    struct session *s, const struct node_status **out, struct err *e)
+{
+	struct node_status *st;
+	enum code rc = node_status_get(&st, s->client, CLIENT_ANY, e);
+
+	*out = session_keep_status(s, st);
+	return session_why(s, rc, e);
+}
+
+enum code session_status_confirmed(
+    struct session *s, const struct node_status **out, struct err *e)
+{
+	struct node_status *st;
+	enum code rc = node_status_get_confirmed(&st, s->client, e);
+
+	*out = session_keep_status(s, st);
+	return session_why(s, rc, e);
 }
 
 enum code session_keep(struct session *s, json_t *o, struct err *e)

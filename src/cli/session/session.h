@@ -6,6 +6,7 @@
 #include <limits.h>
 
 #include "ca/ca.h"
+#include "cli/answers/node_status.h"
 #include "cli/cli.h"
 #include "client/client.h"
 #include "pki/pki.h"
@@ -43,11 +44,12 @@ struct session {
 	json_t *kept; /* what trust.json holds; NULL: nothing */
 	const char *shown_by; /* the server that showed the newest of it */
 	json_t *answers;      /* what session_view and session_get gave */
+	struct node_status *statuses; /* and session_status; a list */
 	struct err doubt; /* why trust could not be replayed, though that did
 			     not stop the command; text "": it could */
 	/* After local_enter: the status of the node without a quorum whose
 	 * state the session reads.  Otherwise NULL. */
-	const json_t *local;
+	const struct node_status *local;
 	/* Trust as it would be after the commands that wait for an approval
 	 * request.  NULL if none waits.  Borrowed from the draft. */
 	struct ca_replay *supposed;
@@ -104,14 +106,23 @@ enum code session_why(struct session *s, enum code rc, struct err *e);
 /* Adds the next step to e, if the directory may have missed a root rotation
  * or a node has moved. */
 void session_suggest_root(const struct session *s, struct err *e);
-/* By its GET /v1/status, does that node hear too few voters for an election? */
-bool session_lacks_voters(const json_t *status);
+/* Does that node hear too few voters for an election? */
+bool session_lacks_voters(const struct node_status *st);
 /* As client_call(), but it waits while the nodes ration such requests. */
 enum code session_call(struct session *s, const struct client_request *r,
     struct client_answer *out, struct err *e) MUST_CHECK;
 /* GET path, in JSON.  *out is the session's. */
 enum code session_get(struct session *s, const char *path, json_t **out,
     struct err *e) MUST_CHECK;
+/* The status of the first server that answers.  *out is the session's. */
+enum code session_status(struct session *s, const struct node_status **out,
+    struct err *e) MUST_CHECK;
+/* The same of one that has just heard from a quorum. */
+enum code session_status_confirmed(struct session *s,
+    const struct node_status **out, struct err *e) MUST_CHECK;
+/* The session frees st when it ends.  Returns st, which may be NULL. */
+const struct node_status *session_keep_status(
+    struct session *s, struct node_status *st);
 
 /* trust_replay.c: who is trusted, everything acknowledged included: computed
  * here from what was signed, not what a server says.  *out is the session's,

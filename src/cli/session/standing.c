@@ -1,37 +1,27 @@
 #include "cli/session/standing.h"
 
-#include "cli/term/output.h"
-
 /* The list `suspended` omits a node whose issuers have all ended, and `members`
  * omits the oldest removed nodes. */
-void standing_take(struct session *s, const json_t *status)
+void standing_take(struct session *s, const struct node_status *st)
 {
-	const json_t *row;
-	size_t i;
-
 	s->suspended = (struct suspensions){0};
-	json_array_foreach(json_object_get(status, "suspended"), i, row)
-	{
+	for (size_t i = 0; i < st->suspended_n; i++)
 		(void)suspensions_put(&s->suspended,
-		    (struct suspension){.node = output_number(row, "node")});
-	}
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		if (json_is_true(json_object_get(row, "suspended")))
+		    (struct suspension){.node = st->suspended[i].node});
+	for (size_t i = 0; i < st->members_n; i++)
+		if (st->members[i].suspended.yes)
 			(void)suspensions_put(&s->suspended,
-			    (struct suspension){
-				.node = output_number(row, "id")});
-	}
+			    (struct suspension){.node = st->members[i].id});
 }
 
 enum code standing_ask(struct session *s, struct err *e)
 {
-	json_t *status;
+	const struct node_status *status;
 	enum code rc;
 
 	if (ca_level(ca_replay_state(s->trust)) < CA_LEVEL_1_3)
 		return E_OK;
-	if ((rc = session_get(s, "/v1/status", &status, e)) != E_OK)
+	if ((rc = session_status(s, &status, e)) != E_OK)
 		return err_wrap(e, rc, "cannot tell which nodes are suspended");
 	standing_take(s, status);
 	return E_OK;

@@ -8,8 +8,8 @@
 /* Asks the session's node again; the answer is in s->suspended.  The session
  * must have read trust. */
 enum code standing_ask(struct session *s, struct err *e) MUST_CHECK;
-/* Takes them from its GET /v1/status instead. */
-void standing_take(struct session *s, const json_t *status);
+/* Takes them from that status instead. */
+void standing_take(struct session *s, const struct node_status *st);
 
 /* That view of the session, with the suspensions that it knows.  The result
  * lasts as long as v, or until the next call. */

@@ -101,8 +101,8 @@ void session_know_keys(struct session *s, const struct ca_view *v)
 
 bool session_is_behind(const struct session *s)
 {
-	return s->local != NULL && output_number(s->local, "applied") <
-				       output_number(kept_last(s, 1), "index");
+	return s->local != NULL &&
+	       s->local->applied < output_number(kept_last(s, 1), "index");
 }
 
 /* Is what was newest then still there? */

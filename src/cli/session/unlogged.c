@@ -7,7 +7,7 @@
 
 static bool has_journal(const struct session *s)
 {
-	return json_is_object(json_object_get(s->local, "offline"));
+	return s->local != NULL && s->local->has_journal;
 }
 
 /* *at becomes 0 after the last page. */

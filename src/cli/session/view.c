@@ -34,16 +34,6 @@ json_t *view_node(json_t *view, uint64_t id)
 	return NULL;
 }
 
-const json_t *view_status_row(const json_t *status, uint64_t id)
-{
-	const json_t *rows = json_object_get(status, "members");
-
-	for (size_t i = 0; i < json_array_size(rows); i++)
-		if (output_number(json_array_get(rows, i), "id") == id)
-			return json_array_get(rows, i);
-	return NULL;
-}
-
 /* ---- What an operator calls something ---- */
 
 /* Nothing has that name: is there one like it? */

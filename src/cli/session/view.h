@@ -9,8 +9,6 @@
 /* Borrowed from view; NULL if there is none, or it was removed. */
 json_t *view_named(json_t *view, const char *list, const char *name);
 json_t *view_node(json_t *view, uint64_t id);
-/* The same among the members of a status. */
-const json_t *view_status_row(const json_t *status, uint64_t id);
 /* The node of that id, or the only one of that cluster.  E_NOTFOUND, with what
  * was meant; E_CONFLICT: there are several. */
 enum code view_member(

@@ -72,25 +72,29 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 {
 	struct err why = {0};
 	json_t *stranded = NULL;
-	enum code rc = others_add(s, o, "/v1/status", e);
+	CLEANUP(node_status_freep) struct node_status *st = NULL;
+	enum code rc = others_add(s, o, STATUS_PATH, e);
 
+	if (rc != E_OK || (rc = node_status_read(&st, o, e)) != E_OK)
+		return rc;
 	if (!s->listed) /* the operator has chosen whom to ask */
 		json_object_del(o, "not_asked");
-	if (!json_is_true(json_object_get(o, "quorum")))
-		s->local = o; /* its own log is all that the node knows */
-	if (stranded_find(s, o, &stranded, &why) == E_OK) {
+	if (!st->quorum.yes)
+		s->local = st; /* its own log is all that the node knows */
+	if (stranded_find(s, st, &stranded, &why) == E_OK) {
 		json_set(o, "cut_off", cut_off_json(stranded));
 	} else {
 		add_unknown(
 		    o, "pods hold certificates that proxies refuse", &why);
 		json_set(o, "cut_off", json_null());
 	}
-	json_set(o, "unrevocable", stranded_unrevocable(s, o));
-	if (unrenewed_add(s, o, &why) != E_OK)
+	json_set(o, "unrevocable", stranded_unrevocable(s, st));
+	json_set(o, "unrenewed", json_array());
+	if (unrenewed_add(s, st, json_object_get(o, "unrenewed"), &why) != E_OK)
 		add_unknown(o, "workloads can no longer renew", &why);
 	s->local = NULL;
 	json_set(o, "health", health_of(o));
-	return rc == E_OK && json_failed(o) ? err_nomem(e) : rc;
+	return json_failed(o) ? err_nomem(e) : E_OK;
 }
 
 /* Its other members stay those of the node that answered. */
@@ -133,7 +137,7 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 	bool all = cli_flag(a, "--all") || cli_flag(a, "--verbose") ||
 		   !terminal_is(a->out);
 	json_auto_t *o = NULL, *judged = NULL;
-	enum code rc = current_get(s, "/v1/status", &answer, e);
+	enum code rc = current_get(s, STATUS_PATH, &answer, e);
 
 	if (rc == E_OK)
 		rc = client_answer_json(&answer, &o, e);

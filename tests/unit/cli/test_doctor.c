@@ -126,31 +126,45 @@ TEST(a_crl_without_a_number_is_a_note_for_ztunnel)
 	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
 }
 
+static struct node_status *status;
+
+/* It takes o.  NULL frees the last one. */
+static void node_says(json_t *o)
+{
+	node_status_free(status);
+	status = NULL;
+	if (o != NULL)
+		assert_int_equal(node_status_read(&status, o, NULL), E_OK);
+	f.status = status;
+	json_decref(o);
+}
+
 TEST(a_suspension_is_a_finding_where_it_is_not_known_to_work)
 {
-	f.status = json_pack("{s:[{s:i, s:s, s:[s]}]}", "suspended", "node", 9,
-	    "cluster", "far", "issuers", "00");
+	node_says(json_pack("{s:[{s:i, s:s, s:[s]}]}", "suspended", "node", 9,
+	    "cluster", "far", "issuers", "00"));
 	finds("suspension");
 	row_is("namespace", "quorate partly");
-	json_array_clear(json_object_get(
-	    json_array_get(json_object_get(f.status, "suspended"), 0),
-	    "issuers"));
+	node_says(json_pack("{s:[{s:i, s:s, s:[]}]}", "suspended", "node", 9,
+	    "cluster", "far", "issuers"));
 	add(f.mesh.ztunnels, ZTUNNEL);
 	finds("");
 	change(
 	    json_array_get(f.mesh.ztunnels, 0), "{'istio_version':'1.32.0'}");
 	finds("suspension-untested");
 	row_is("ztunnel", "quorate unknown");
+	node_says(NULL);
 }
 
 TEST(a_node_that_cannot_be_restored_is_a_finding)
 {
-	f.status = json_pack("{s:i, s:[{s:i, s:s, s:s}]}", "level", 9,
-	    "members", "id", 2, "cluster", "far", "restorable", "yes");
+	node_says(json_pack("{s:i, s:[{s:i, s:s, s:s}]}", "level", 9, "members",
+	    "id", 2, "cluster", "far", "restorable", "yes"));
 	finds("");
-	change(json_array_get(json_object_get(f.status, "members"), 0),
-	    "{'restorable':'seal-key-on-volume'}");
+	node_says(json_pack("{s:i, s:[{s:i, s:s, s:s}]}", "level", 9, "members",
+	    "id", 2, "cluster", "far", "restorable", "seal-key-on-volume"));
 	finds("restore");
+	node_says(NULL);
 }
 
 TEST(a_ztunnel_pod_that_is_not_yet_replaced_counts)

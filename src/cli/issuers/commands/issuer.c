@@ -17,7 +17,6 @@
 #include "cli/issuers/successors.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
-#include "json/suspension.h"
 #include "pki/shared_limits.h"
 
 static const struct column rows[] = {
@@ -126,15 +125,16 @@ static void mark_future(json_t *issuers)
 static enum code mark_suspended(
     struct session *s, json_t *issuers, bool for_people, struct err *e)
 {
-	json_t *status, *row;
+	const struct node_status *status;
+	json_t *row;
 	size_t i;
-	enum code rc = session_get(s, "/v1/status", &status, e);
+	enum code rc = session_status(s, &status, e);
 
 	if (rc != E_OK)
 		return rc;
 	json_array_foreach(issuers, i, row)
 	{
-		bool is = json_suspension_of_issuer(
+		bool is = node_status_suspension_of(
 			      status, output_string(row, "key_id")) != NULL;
 
 		json_set(row, "suspended", json_boolean(is));

@@ -19,7 +19,6 @@
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "json/json.h"
-#include "json/suspension.h"
 
 #define LOOK "quorate status"
 
@@ -123,23 +122,23 @@ static enum code find_suspended(const struct order *o, struct err *e)
 {
 	struct ca_suspend *c = &o->command->u.suspend;
 	const struct ca_view *v;
-	json_t *status;
-	enum code rc = session_get(
-	    o->s, "/v1/status?consistency=linearizable", &status, e);
+	const struct node_status *status;
+	enum code rc = session_status_confirmed(o->s, &status, e);
 
 	if (rc != E_OK || (rc = session_trust(o->s, &v, e)) != E_OK ||
 	    (rc = check_level(v, e)) != E_OK)
 		return rc;
 	standing_take(o->s, status);
 	v = standing_view(o->s, v);
-	*c = (struct ca_suspend){.index = output_number(status, "applied")};
+	*c = (struct ca_suspend){.index = status->applied};
 	for (size_t i = 0; i < v->nodes_n && c->n < CA_LIST_MAX; i++) {
 		const struct ca_node *n = &v->nodes[i];
+		const struct suspension_status *row =
+		    node_status_suspension(status, n->id);
 
 		if (!is_meant(o, v, n) || !is_lifted(o, ca_who(v, n->id)))
 			continue;
-		if (json_is_null(json_object_get(
-			json_suspension_of_node(status, n->id), "index")))
+		if (row != NULL && !row->logged.yes)
 			return err_set(e, E_UNAVAILABLE,
 			    "the suspension is still being logged; try again");
 		c->nodes[c->n++] = n->id;

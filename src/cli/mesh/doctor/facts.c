@@ -46,30 +46,29 @@ static enum code fetch(
 }
 
 /* The log cannot be searched without a quorum. */
-static void read_refused(struct facts *f, struct session *s, json_t *status)
+static void read_refused(struct facts *f, struct session *s)
 {
 	struct err e = {0};
 	json_t *stranded = NULL;
 
-	f->status = json_incref(status);
-	if (others_add(s, status, "/v1/status", &e) == E_OK)
+	if (others_merge(s, &f->status, &e) == E_OK)
 		f->held_rules = json_incref(json_object_get(
-		    json_object_get(status, "deny_rules"), "held"));
-	if (json_is_true(json_object_get(status, "quorum")) &&
-	    stranded_find(s, status, &stranded, &e) != E_OK)
+		    json_object_get(f->status->json, "deny_rules"), "held"));
+	if (!f->status->quorum.yes)
+		return;
+	if (stranded_find(s, f->status, &stranded, &e) != E_OK)
 		mesh_unseen(
 		    &f->mesh, "the certificates of revoked issuers", &e);
 	f->stranded = json_incref(stranded);
-	if (json_is_true(json_object_get(status, "quorum")))
-		(void)!unrenewed_add(s, status, &e); /* status says why not */
-	f->unrenewed = json_incref(json_object_get(status, "unrenewed"));
+	f->unrenewed = json_array();
+	/* `quorate status` says why this fails. */
+	(void)!unrenewed_add(s, f->status, f->unrenewed, &e);
 }
 
 static void read_ca(struct facts *f, struct cli_args *a)
 {
 	const struct ca_view *v = NULL;
 	struct err e = {0};
-	json_t *status = NULL;
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, &e);
 
@@ -88,11 +87,12 @@ static void read_ca(struct facts *f, struct cli_args *a)
 	if (rc == E_OK)
 		rc = pem_drop_unused_crls(&f->crls, v, &e);
 	if (rc == E_OK)
-		rc = session_get(s, "/v1/status", &status, &e);
+		rc = session_status(s, &f->status, &e);
 	if (rc == E_OK)
-		f->domains = json_incref(json_object_get(status, "federation"));
+		f->domains =
+		    json_incref(json_object_get(f->status->json, "federation"));
 	if (rc == E_OK)
-		read_refused(f, s, status);
+		read_refused(f, s);
 	if (rc == E_OK)
 		f->view = v;
 	else
@@ -461,7 +461,6 @@ void facts_free(struct facts *f)
 	json_decref(f->destination_rules);
 	json_decref(f->stranded);
 	json_decref(f->held_rules);
-	json_decref(f->status);
 	json_decref(f->unrenewed);
 	json_decref(f->domains);
 	json_decref(f->federating);

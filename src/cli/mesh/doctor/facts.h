@@ -6,6 +6,7 @@
 #define QUORATE_CLI_DOCTOR_FACTS_H
 
 #include "ca/ca.h"
+#include "cli/answers/node_status.h"
 #include "cli/kube/kube_node.h"
 #include "cli/kube/mesh.h"
 
@@ -44,7 +45,8 @@ struct facts {
 	/* Only notes depend on these, so mesh.unseen omits a failure. */
 	json_t *peer_authentications, *destination_rules;
 
-	json_t *status;     /* of a node; NULL: the CA could not be read */
+	/* The session's; NULL: the CA could not be read. */
+	const struct node_status *status;
 	json_t *stranded;   /* as stranded_find() gives them */
 	json_t *unrenewed;  /* as unrenewed_add() does */
 	json_t *held_rules; /* as others_held_rules() does */

@@ -159,10 +159,9 @@ static void check_restorable(struct exam *x)
 	static const struct check cannot = {"restore", SEVERITY_NOTE,
 	    ENFORCED_YES, false,
 	    "docs/runbooks/lost-volume.md says what a restore needs."};
-	const json_t *m;
-	size_t i;
+	const struct node_status *st = x->f->status;
 
-	if (output_number(x->f->status, "level") < CA_LEVEL_1_3)
+	if (st == NULL || st->level < CA_LEVEL_1_3)
 		return;
 	if (x->f->view != NULL && !x->f->view->policy.key_copies &&
 	    x->f->view->nodes_n > 1)
@@ -170,18 +169,17 @@ static void check_restorable(struct exam *x)
 		    "No node can be restored if it loses its volume, because "
 		    "%s.",
 		    restorable_cause(RESTORABLE_OFF));
-	json_array_foreach(json_object_get(x->f->status, "members"), i, m)
-	{
-		enum restorable can = restorable_of(json_text(m, "restorable"));
+	for (size_t i = 0; i < st->members_n; i++) {
+		const struct member_status *m = &st->members[i];
+		enum restorable can = m->restorable;
 
-		if (!json_is_string(json_object_get(m, "restorable")) ||
-		    can == RESTORABLE_YES || can == RESTORABLE_OFF)
+		if (can == RESTORABLE_YES || can == RESTORABLE_OFF)
 			continue;
 		findings_find(x->r, NULL, &cannot,
 		    "Node %llu (%s) cannot be restored if it loses its volume, "
 		    "because %s.",
-		    (unsigned long long)output_number(m, "id"),
-		    output_string(m, "cluster"), restorable_cause(can));
+		    (unsigned long long)m->id, m->cluster,
+		    restorable_cause(can));
 	}
 }
 

@@ -2,38 +2,42 @@
  * others. */
 #include "cli/kube/mesh.h"
 #include "cli/mesh/doctor/rules_parts.h"
-#include "json/suspension.h"
+
+#include <string.h>
 
 /* From this version on, its verifier may pass over a void CRL. */
 #define ZTUNNEL_UNTESTED MESH_VERSION(1, 32, 0)
 
+static size_t suspensions(const struct exam *x)
+{
+	return x->f->status != NULL ? x->f->status->suspended_n : 0;
+}
+
 /* A suspended cluster accepts its own issuers. */
-static bool applies_here(const struct exam *x, const json_t *row)
+static bool applies_here(
+    const struct exam *x, const struct suspension_status *row)
 {
 	if (!x->f->has_chart ||
-	    !row_has(row, "cluster", x->f->node.config.cluster))
+	    strcmp(row->cluster, x->f->node.config.cluster) != 0)
 		return true;
 	for (size_t i = 0; i < x->f->view->nodes_n; i++) {
 		const struct ca_node *n = &x->f->view->nodes[i];
 
 		if (!n->removed &&
 		    span_eq_str(n->cluster, x->f->node.config.cluster) &&
-		    json_suspension_of_node(x->f->status, n->id) != NULL)
+		    node_status_suspension(x->f->status, n->id) != NULL)
 			return false;
 	}
 	return true;
 }
 
-static bool lacks_void(const json_t *row, const json_t *voided)
+static bool lacks_void(
+    const struct suspension_status *row, const json_t *voided)
 {
-	const json_t *id;
-	size_t i;
-
-	json_array_foreach(json_object_get(row, "issuers"), i, id)
-	{
-		if (json_object_get(voided, json_string_value(id)) == NULL)
+	for (size_t i = 0; i < row->issuers_n; i++)
+		if (json_object_get(
+			voided, node_status_suspended_issuer(row, i)) == NULL)
 			return true;
-	}
 	return false;
 }
 
@@ -48,20 +52,21 @@ static void compare(struct exam *x, struct subject *s, json_t *voided)
 	static const struct check refuses = {
 	    "suspension", SEVERITY_PROBLEM, ENFORCED_YES, false, fix};
 	const char *key_id;
-	json_t *row;
-	size_t i;
+	json_t *crl;
 
-	json_array_foreach(json_object_get(x->f->status, "suspended"), i, row)
-	{
+	for (size_t i = 0; i < suspensions(x); i++) {
+		const struct suspension_status *row =
+		    &x->f->status->suspended[i];
+
 		if (applies_here(x, row) && lacks_void(row, voided))
 			findings_find(x->r, s, &accepts,
 			    "The ConfigMap " CRL_MAP " lets proxies accept the "
 			    "suspended issuers of cluster %s.",
-			    output_string(row, "cluster"));
+			    row->cluster);
 	}
-	json_object_foreach(voided, key_id, row)
+	json_object_foreach(voided, key_id, crl)
 	{
-		if (json_suspension_of_issuer(x->f->status, key_id) == NULL)
+		if (node_status_suspension_of(x->f->status, key_id) == NULL)
 			findings_find(x->r, s, &refuses,
 			    "The ConfigMap " CRL_MAP " has a void CRL of an "
 			    "issuer that is not suspended, so proxies refuse "
@@ -93,8 +98,7 @@ void suspended_check_ztunnel(struct exam *x, struct proxy *p)
 	    "Call a workload of the suspended cluster, and check that ztunnel "
 	    "refuses it. Or revoke those issuers."};
 
-	if (p->version >= ZTUNNEL_UNTESTED &&
-	    json_array_size(json_object_get(x->f->status, "suspended")) > 0)
+	if (p->version >= ZTUNNEL_UNTESTED && suspensions(x) > 0)
 		findings_find(x->r, &p->s, &untested,
 		    "It is not known whether a ztunnel after 1.31 refuses a "
 		    "suspended issuer.");

@@ -1,4 +1,4 @@
-#include "cli/certs/node_answer.h"
+#include "cli/answers/node_answer.h"
 
 #include <stdlib.h>
 #include <string.h>

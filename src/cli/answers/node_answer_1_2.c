@@ -1,6 +1,6 @@
 /* node_answer_1_2.c -- A node of release 1.2 reports flags and makes no
  * statement.  This infers one, as that release's command does. */
-#include "cli/certs/node_answer.h"
+#include "cli/answers/node_answer.h"
 
 bool node_answer_infer(struct issuer_answer *is, const struct node_answer *a,
     const json_t *row, struct answer_hints hints)
