@@ -27,10 +27,9 @@ static bool is_inside_character(const char *at)
 /* The length of the start of text that fits into `room` bytes. */
 static size_t head_len(const char *text, size_t room)
 {
-	const char *space = memrchr(text, ' ', room + 1);
-
-	if (space != NULL)
-		return (size_t)(space - text);
+	for (size_t len = room; len > 0; len--)
+		if (text[len] == ' ')
+			return len;
 	while (room > 0 && is_inside_character(text + room))
 		room--;
 	return room;
