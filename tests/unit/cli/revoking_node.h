@@ -26,6 +26,7 @@
 	"\"2026-11-25T21:00:00.000Z\",\"reason\":\"keyCompromise\"},"          \
 	"{\"kind\":\"pod\",\"what\":\"p-1\",\"since\":"                        \
 	"\"2026-11-25T21:00:01.000Z\",\"reason\":\"unspecified\"}]}"
+#define PRESENT "\"reachable\":true,\"shunned\":false,\"doors_only\":false,"
 #define PEM "-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----\n"
 
 static char view[8000], applied[200], status[1000], certs[400];
@@ -59,8 +60,8 @@ static inline void set_answers(unsigned revoked, unsigned before, bool another)
 	    "\"revoked_before\":%u}",
 	    revoked, before);
 	(void)snprintf(status, sizeof(status),
-	    "{\"members\":[{\"id\":1,\"issuing\":true},{\"id\":2,"
-	    "\"issuing\":%s}]}",
+	    "{\"members\":[{\"id\":1," PRESENT "\"issuing\":true},"
+	    "{\"id\":2," PRESENT "\"issuing\":%s}]}",
 	    another ? "true" : "false");
 }
 

@@ -403,7 +403,7 @@ TEST(a_removal_ends_when_the_node_no_longer_votes)
 #define EAST "{\"id\":1,\"cluster\":\"east\",\"reachable\":"
 #define WEST "{\"id\":2,\"cluster\":\"west\",\"reachable\":"
 #define SOUTH "{\"id\":3,\"cluster\":\"south\",\"reachable\":"
-#define UP "true,\"issuing\":true,\"state\":"
+#define UP "true,\"issuing\":true,\"doors_only\":false,\"state\":"
 #define DOORS "true,\"issuing\":true,\"doors_only\":true,\"state\":"
 #define WITNESS "true,\"issuing\":false,\"state\":"
 #define DOWN "false,\"issuing\":false,\"state\":"
