@@ -2,7 +2,6 @@
 #include "cli/policy/apply.h"
 
 #include "cli/change/change.h"
-#include "cli/cleanup.h"
 #include "cli/policy/changes.h"
 #include "cli/policy/dry_run.h"
 #include "cli/policy/plan.h"
@@ -73,14 +72,11 @@ enum code apply_settings(
 {
 	struct declared d = {.path = path, .prune = cli_flag(a, "--prune")};
 	struct policy_plan p = {0};
-	CLEANUP(ca_view_unrefp)
-	struct ca_view *now = NULL; /* the commands outlast the session's */
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc == E_OK && (rc = session_trust(s, &d.view, e)) == E_OK)
-		rc = ca_view_load(ca_replay_state(s->trust), &now, e);
-	d.view = now;
+	if (rc == E_OK)
+		rc = session_trust(s, &d.view, e);
 	if (rc == E_OK && (rc = declared_read(&d, text, e)) == E_OK)
 		rc = policy_plan_make(&p, s->trust, d.items, d.n, path, e);
 	if (rc == E_OK && p.n > CA_BATCH_MAX && !cli_flag(a, "--in-parts") &&
@@ -92,7 +88,7 @@ enum code apply_settings(
 		    "them all, one part after the other",
 		    p.n, CA_BATCH_MAX, CA_BATCH_MAX);
 	if (rc == E_OK)
-		rc = check_profiles(a, &p, now, e);
+		rc = check_profiles(a, &p, d.view, e);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? dry_run(a, p.commands, p.n, e)
 					      : submit(a, &p, e);

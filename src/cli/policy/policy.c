@@ -1,6 +1,5 @@
 /* quorate policy: lifetimes, quotas, how many operators must sign. */
 #include "cli/change/change.h"
-#include "cli/cleanup.h"
 #include "cli/policy/changes.h"
 #include "cli/policy/dry_run.h"
 #include "cli/policy/policy_options.h"
@@ -65,8 +64,6 @@ static enum code run_get(struct cli_args *a, struct err *e)
 static enum code run_set(struct cli_args *a, struct err *e)
 {
 	struct ca_policy probe = {0}, *policy;
-	/* The command borrows from it, and outlasts the session's view. */
-	CLEANUP(ca_view_unrefp) struct ca_view *own = NULL;
 	const struct ca_view *v;
 	struct session *s;
 	enum code rc = policy_options(a, &probe, e);
@@ -77,12 +74,11 @@ static enum code run_set(struct cli_args *a, struct err *e)
 		return cli_usage(
 		    e, "policy set needs at least one option to change");
 	if ((rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
-	    (rc = session_trust(s, &v, e)) != E_OK ||
-	    (rc = ca_view_load(ca_replay_state(s->trust), &own, e)) != E_OK)
+	    (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
 	policy = &s->change->commands[0].u.set_policy;
 	s->change->commands[0].kind = CA_ADMIN_SET_POLICY;
-	*policy = own->policy;
+	*policy = v->policy;
 	if ((rc = policy_options(a, policy, e)) != E_OK)
 		return rc;
 	if (cli_flag(a, "--dry-run"))

@@ -362,6 +362,9 @@ void session_close(struct session *s)
 	ca_replay_close(s->trust);
 	json_decref(s->kept);
 	json_decref(s->answers);
+	for (size_t i = 0; i < s->views.len / sizeof(struct ca_view *); i++)
+		ca_view_unref(((struct ca_view **)s->views.p)[i]);
+	buf_free(&s->views);
 	for (struct node_status *st; (st = s->statuses) != NULL;) {
 		s->statuses = st->next;
 		node_status_free(st);
@@ -440,6 +443,22 @@ enum code session_keep(struct session *s, json_t *o, struct err *e)
 	return json_array_append_new(s->answers, o) == 0 ? E_OK : err_nomem(e);
 }
 
+enum code session_keep_view(struct session *s, struct ca_replay *r,
+    const struct ca_view **out, struct err *e)
+{
+	struct ca_view **kept = (struct ca_view **)s->views.p, *v;
+	size_t n = s->views.len / sizeof(v);
+	enum code rc = ca_replay_view(r, out, e);
+
+	if (rc != E_OK || (n > 0 && kept[n - 1] == *out))
+		return rc;
+	v = (struct ca_view *)*out;
+	if (!buf_add(&s->views, &v, sizeof(v)))
+		return err_nomem(e);
+	(void)ca_view_ref(v);
+	return E_OK;
+}
+
 enum code session_seen(
     struct session *s, const struct ca_view **out, struct err *e)
 {
@@ -447,7 +466,7 @@ enum code session_seen(
 
 	if (!s->asked || s->supposed != NULL)
 		return session_trust(s, out, e);
-	if ((rc = ca_replay_view(s->trust, out, e)) == E_OK)
+	if ((rc = session_keep_view(s, s->trust, out, e)) == E_OK)
 		*out = standing_view(s, *out);
 	return rc;
 }

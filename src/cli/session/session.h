@@ -44,6 +44,7 @@ struct session {
 	json_t *kept; /* what trust.json holds; NULL: nothing */
 	const char *shown_by; /* the server that showed the newest of it */
 	json_t *answers;      /* what session_view and session_get gave */
+	struct buf views;     /* pointers to those that it gave out */
 	struct node_status *statuses; /* and session_status; a list */
 	struct err doubt; /* why trust could not be replayed, though that did
 			     not stop the command; text "": it could */
@@ -120,13 +121,18 @@ enum code session_status(struct session *s, const struct node_status **out,
 /* The same of one that has just heard from a quorum. */
 enum code session_status_confirmed(struct session *s,
     const struct node_status **out, struct err *e) MUST_CHECK;
+/* The view of r, which the session keeps, so that commands can borrow from it.
+ */
+enum code session_keep_view(struct session *s, struct ca_replay *r,
+    const struct ca_view **out, struct err *e) MUST_CHECK;
 /* The session frees st when it ends.  Returns st, which may be NULL. */
 const struct node_status *session_keep_status(
     struct session *s, struct node_status *st);
 
 /* trust_replay.c: who is trusted, everything acknowledged included: computed
- * here from what was signed, not what a server says.  *out is the session's,
- * until the next call.  Its suspensions are a node's word at the first call. */
+ * here from what was signed, not what a server says.  What *out points to
+ * lasts as long as the session, but with suspensions the next call overwrites
+ * the struct itself.  Those are a node's word at the first call. */
 enum code session_trust(
     struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;
 /* The same; but without a quorum, or where trust has two histories, what is

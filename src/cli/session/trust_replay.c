@@ -314,7 +314,7 @@ static enum code read_trust(
 	bool vouched;
 
 	if (s->supposed != NULL)
-		return ca_replay_view(s->supposed, out, e);
+		return session_keep_view(s, s->supposed, out, e);
 	if (s->trust == NULL) {
 		rc = ca_replay_open(&s->trust, pki_ca_crypto(), e);
 		if (rc == E_OK)
@@ -326,7 +326,7 @@ static enum code read_trust(
 	if (rc == E_OK)
 		rc = check_kept(s, e);
 	if (rc == E_OK)
-		rc = ca_replay_view(s->trust, out, e);
+		rc = session_keep_view(s, s->trust, out, e);
 	if (rc == E_OK) {
 		rc = trust_check_root(*out, buf_span(&s->root_pem), e);
 		if (rc != E_OK)
@@ -383,7 +383,7 @@ enum code session_known(
 	s->unkept = true;
 	rc = session_trust(s, out, e);
 	return rc != E_OK && s->trust != NULL &&
-		       ca_replay_view(s->trust, out, NULL) == E_OK
+		       session_keep_view(s, s->trust, out, NULL) == E_OK
 		   ? E_OK
 		   : rc;
 }
