@@ -428,7 +428,7 @@ static enum code run_with(
 
 	p.set_n = cli_sets(a, set, listen);
 	warn_unused(a);
-	if ((rc = corporate_usage(a, true, e)) == E_OK &&
+	if ((rc = corporate_usage(ROOT_SPEC(a), true, e)) == E_OK &&
 	    (rc = cli_level(a, &p.level, e)) == E_OK &&
 	    (rc = take_policy(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
@@ -448,7 +448,8 @@ static enum code run(struct cli_args *a, struct err *e)
 	enum code rc;
 
 	if ((rc = cli_form(a, false, e)) != E_OK ||
-	    (rc = corporate_usage(a, cli_flag(a, "--ca-key"), e)) != E_OK ||
+	    (rc = corporate_usage(ROOT_SPEC(a), cli_flag(a, "--ca-key"), e)) !=
+		E_OK ||
 	    (rc = admin_dir(a, admin, e)) != E_OK ||
 	    (rc = stage_settle(admin, e)) != E_OK)
 		return rc;

@@ -205,13 +205,13 @@ static enum code ask_corporate_ca(struct install *in, struct err *e)
 
 static void ask_for_crls(struct install *in)
 {
-	const struct cli_args *options = &in->founding->args;
-	const char *path;
+	const struct root_values *crls = &in->founding->spec.crls;
 
-	for (size_t i = 0; (path = cli_nth(options, "--crl", i)) != NULL; i++)
-		if (fs_is_absent(path)) {
+	for (size_t i = 0; i < crls->n; i++)
+		if (fs_is_absent(crls->at[i])) {
 			install_say(in, STEP_ASK,
-			    "save the corporate CA's current CRL as %s", path);
+			    "save the corporate CA's current CRL as %s",
+			    crls->at[i]);
 			halt(in);
 		}
 }
@@ -271,7 +271,7 @@ static enum code begin_founding(struct install *in, struct err *e)
 	if (rc != E_OK || in->halted)
 		return rc;
 	if (in->founding->p.operator_name != NULL)
-		rc = founding_tell(in, prepare_root(in, e), e);
+		rc = prepare_root(in, e);
 	ask_for_keys(in);
 	if (!in->halted && in->founding->p.operator_name == NULL) {
 		install_say(in, STEP_ASK,
@@ -414,7 +414,7 @@ static enum code found(struct install *in, struct err *e)
 	g->p.root_place =
 	    key_uri_place(uri != NULL ? span_str(uri) : SPAN_EMPTY);
 	if (rc == E_OK && (rc = take_operators(in, e)) == E_OK &&
-	    (rc = init_root_cert(&g->root, &g->args, &g->p, e)) != E_OK)
+	    (rc = init_root_cert(&g->root, &g->spec, &g->p, e)) != E_OK)
 		return err_wrap(e, rc, "%s: root", in->f->path);
 	g->p.now_ms = clock_unix_ms();
 	return rc == E_OK ? datadir_init(&g->p, &made, e) : rc;
@@ -467,7 +467,7 @@ enum code step_found(struct install *in, struct err *e)
 			return E_OK;
 		}
 		if (!is_half_done(in))
-			rc = founding_tell(in, found(in, e), e);
+			rc = found(in, e);
 		if (rc == E_OK && (rc = hand_over(in, e)) == E_OK)
 			rc = wait_for_answer(in, e);
 		in->founded = true;

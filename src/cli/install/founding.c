@@ -22,9 +22,6 @@ void founding_free(struct founding *g)
 	init_root_free(&g->root);
 	pki_wipe(&g->operator_file);
 	wanted_free(g->wanted);
-	if (g->args.err != NULL)
-		(void)fclose(g->args.err);
-	free(g->said);
 	free(g);
 }
 
@@ -37,7 +34,21 @@ void founding_lend_key(struct install *in)
 		in->s->root_key = key;
 }
 
-/* ---- The file's root, as options ---- */
+/* ---- The file's root ---- */
+
+static const struct chain_advice file_advice = {
+    .add_certs = "put them all into the file of root.chain",
+    .add_crl = "list its file in root.crls",
+    .own_anchor = "root.anchor: own"};
+
+static const struct root_terms file_terms = {.subject = "root.subject",
+    .key = "root.key",
+    .key_uri = "root.key-uri",
+    .anchor = "root.anchor",
+    .chain = "root.chain",
+    .crl = "root.crls",
+    .crl_url = "root.crl-urls",
+    .advice = &file_advice};
 
 /* pki/mesh-ca.p7b is requested with pki/mesh-ca.csr. */
 static enum code name_request(struct founding *g, struct err *e)
@@ -61,95 +72,43 @@ static enum code add_corporate(
 	const struct yaml_value *crls = f->root.crls, *urls = f->root.crl_urls;
 	enum code rc = domain_path(f, f->root.chain, g->chain, e);
 
-	if (rc != E_OK || (rc = name_request(g, e)) != E_OK ||
-	    (rc = cli_add(&g->args, "--chain", g->chain, e)) != E_OK)
+	if (rc != E_OK || (rc = name_request(g, e)) != E_OK)
 		return rc;
 	if ((crls != NULL && crls->n > CA_UPSTREAM_MAX) ||
 	    (urls != NULL && urls->n > CA_UPSTREAM_MAX))
 		return err_set(e, E_INVAL,
 		    "root.crls and root.crl-urls take at most %d values",
 		    CA_UPSTREAM_MAX);
-	for (size_t i = 0; rc == E_OK && crls != NULL && i < crls->n; i++)
-		if ((rc = domain_path(f, crls->items[i].value->trimmed,
-			 g->crls[i], e)) == E_OK)
-			rc = cli_add(&g->args, "--crl", g->crls[i], e);
-	for (size_t i = 0; urls != NULL && i < urls->n; i++) {
-		g->args.options[g->args.options_n].name = "--crl-url";
-		g->args.options[g->args.options_n++].value =
+	g->spec.chains.at[g->spec.chains.n++] = g->chain;
+	for (size_t i = 0; rc == E_OK && crls != NULL && i < crls->n; i++) {
+		rc = domain_path(
+		    f, crls->items[i].value->trimmed, g->crls[i], e);
+		g->spec.crls.at[g->spec.crls.n++] = g->crls[i];
+	}
+	for (size_t i = 0; urls != NULL && i < urls->n; i++)
+		g->spec.crl_urls.at[g->spec.crl_urls.n++] =
 		    urls->items[i].value->trimmed;
-	}
 	return rc;
 }
 
-static void add_in_file_terms(struct buf *out, struct span text)
-{
-	static const char *const terms[][2] = {
-	    {"add them with another --chain FILE",
-		"put them all into the file of root.chain"},
-	    {"--anchor ", "root.anchor: "}, {"--crl-url", "root.crl-urls"},
-	    {"--crl", "root.crls"}, {"--chain", "root.chain"},
-	    {"--subject", "root.subject"}, {"--root-key-dir", "--root-key-dir"},
-	    {"--root-key", "root.key-uri"}, {"--key", "root.key"}};
-	const size_t n = sizeof(terms) / sizeof(*terms);
-
-	while (text.len > 0) {
-		size_t i = 0;
-
-		while (i < n && !span_skip(&text, terms[i][0]))
-			i++;
-		if (i < n) {
-			buf_add_str(out, terms[i][1]);
-		} else {
-			buf_add_u8(out, text.p[0]);
-			text = span_of(text.p + 1, text.len - 1);
-		}
-	}
-}
-
-enum code founding_tell(struct install *in, enum code rc, struct err *e)
-{
-	struct founding *g = in->founding;
-	CLEANUP(buf_free) struct buf text = {0};
-
-	if (g == NULL || g->args.err == NULL || fflush(g->args.err) != 0)
-		return rc;
-	add_in_file_terms(
-	    &text, span_of(g->said + g->told, g->said_len - g->told));
-	g->told = g->said_len;
-	(void)fprintf(in->a->err, "%.*s", SPAN_ARG(text));
-	buf_clear(&text);
-	if (rc != E_OK) {
-		add_in_file_terms(&text, span_str(e->text));
-		(void)err_set(e, rc, "%.*s", SPAN_ARG(text));
-	}
-	return rc;
-}
-
-static enum code add_options(struct install *in, struct err *e)
+static enum code take_spec(struct install *in, struct err *e)
 {
 	const struct domain_file *f = in->f;
 	struct founding *g = in->founding;
-	const char *const given[][2] = {{"--subject", f->root.subject},
-	    {"--key", f->root.key}, {"--root-key", f->root.key_uri},
-	    {"--anchor", f->root.anchor},
-	    {"--passphrase-file", cli_value(in->a, "--passphrase-file")}};
 	enum code rc = E_OK;
 
-	g->args = (struct cli_args){.command = in->a->command,
-	    .form = FORM_TABLE,
-	    .err = open_memstream(&g->said, &g->said_len)};
-	if ((g->args.out = g->args.err) == NULL)
-		return err_nomem(e);
-	for (size_t i = 0; rc == E_OK && i < sizeof(given) / sizeof(*given);
-	     i++)
-		rc = cli_add(&g->args, given[i][0], given[i][1], e);
-	if (rc == E_OK && f->root.chain != NULL)
+	g->spec = (struct root_spec){.a = in->a,
+	    .err = in->a->err,
+	    .terms = &file_terms,
+	    .subject = f->root.subject,
+	    .key = f->root.key,
+	    .key_uri = f->root.key_uri,
+	    .anchor = f->root.anchor};
+	if (f->root.chain != NULL)
 		rc = add_corporate(g, f, e);
-	if (rc == E_OK && (rc = corporate_usage(&g->args, true, e)) == E_OK)
-		rc = new_root_subject(&g->root.subject, &g->args, e);
-	return founding_tell(in, rc, e) == E_OK
-		   ? rc
-		   : err_wrap(e, rc, "%s", f->path);
+	if (rc == E_OK && (rc = corporate_usage(&g->spec, true, e)) == E_OK)
+		rc = new_root_subject(&g->root.subject, &g->spec, e);
+	return rc == E_OK ? rc : err_wrap(e, rc, "%s", f->path);
 }
 
 enum code founding_begin(struct install *in, struct err *e)
@@ -171,7 +130,7 @@ enum code founding_begin(struct install *in, struct err *e)
 	    .admin_signatures = g->policy.admin_signatures,
 	    .name_constraints = g->policy.name_constraints,
 	    .issuer_exts = g->policy.issuer_exts};
-	return add_options(in, e);
+	return take_spec(in, e);
 }
 
 /* ---- The corporate CA's answer ---- */
@@ -191,8 +150,8 @@ enum code founding_check_chain(struct install *in, bool *fetched, struct err *e)
 	if ((rc = fs_read(g->csr, SESSION_FILE_MAX, &pem, e)) == E_OK &&
 	    (rc = pki_csr_parse(buf_span(&pem), &csr, e)) != E_OK)
 		(void)err_wrap(e, rc, "%s", g->csr);
-	if (rc == E_OK && (rc = corporate_read(&c, &g->args, e)) == E_OK)
-		rc = corporate_check(&c, &g->args,
+	if (rc == E_OK && (rc = corporate_read(&c, &g->spec, e)) == E_OK)
+		rc = corporate_check(&c, &g->spec,
 		    &(struct corporate_for){.spki = buf_span(&csr.spki),
 			.trust_domain = span_str(in->f->trust_domain),
 			.quiet = true},
@@ -323,11 +282,10 @@ enum code founding_make_key(struct install *in, struct err *e)
 {
 	struct founding *g = in->founding;
 	enum code rc = ca_key_take(
-	    &g->args, ca_level_max(), CA_KEY_P256, &g->p.root_key, NULL, e);
+	    &g->spec, ca_level_max(), CA_KEY_P256, &g->p.root_key, NULL, e);
 
 	if (rc == E_OK && g->p.root_key.uri == NULL &&
-	    (rc = passphrase_get(&g->args, true, &g->root.passphrase, e)) ==
-		E_OK)
+	    (rc = passphrase_get(in->a, true, &g->root.passphrase, e)) == E_OK)
 		rc = datadir_check_passphrase(buf_span(&g->root.passphrase), e);
 	return rc == E_OK ? store(in, e) : rc;
 }
@@ -345,5 +303,5 @@ enum code founding_open_key(struct install *in, struct err *e)
 	if (key_uri_is(buf_span(stored)) && buf_add_u8(stored, 0))
 		g->p.root_key.uri = (const char *)stored->p;
 	return new_root_reopen(
-	    &g->args, g->key_dir, ROOT_KEY, &g->p.root_key.key, e);
+	    &g->spec, g->key_dir, ROOT_KEY, &g->p.root_key.key, e);
 }

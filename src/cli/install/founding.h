@@ -9,7 +9,7 @@
 #include "cli/roots/init_root.h"
 
 struct founding {
-	struct cli_args args; /* the file's section root, as options of init */
+	struct root_spec spec; /* the file's section root */
 	char chain[PATH_MAX], csr[PATH_MAX], key_dir[PATH_MAX];
 	char crls[CA_UPSTREAM_MAX][PATH_MAX];
 	struct wanted *wanted; /* the policy borrows from it */
@@ -18,15 +18,10 @@ struct founding {
 	struct datadir_init p;
 	struct init_root root;
 	struct buf operator_file;
-	char *said; /* on args.err */
-	size_t said_len, told;
 };
 
-/* Sets in->founding, with the policy and the root's options. */
+/* Sets in->founding, with the policy and the root's spec. */
 enum code founding_begin(struct install *in, struct err *e) MUST_CHECK;
-/* Prints the warnings of init's code so far.  In those and in an error, it
- * replaces init's options with the file's keys.  Returns rc. */
-enum code founding_tell(struct install *in, enum code rc, struct err *e);
 /* Sets the key's place, and *exists.  E_EXISTS: another's key is there. */
 enum code founding_find_key(
     struct install *in, bool *exists, struct err *e) MUST_CHECK;

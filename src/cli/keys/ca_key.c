@@ -10,9 +10,9 @@
 
 /* *kind stays 0 without --key. */
 static enum code take_kind(
-    const struct cli_args *a, uint32_t level, uint32_t *kind, struct err *e)
+    const struct root_spec *spec, uint32_t level, uint32_t *kind, struct err *e)
 {
-	const char *word = cli_value(a, "--key");
+	const char *word = spec->key;
 	char what[40];
 
 	if (word == NULL)
@@ -20,10 +20,10 @@ static enum code take_kind(
 	*kind = words_bit(key_words, span_str(word)) & CA_ROOT_KINDS_NEW;
 	if (*kind == 0)
 		return cli_usage(e,
-		    "--key \"%s\" is not a type of root key; write p256, "
+		    "%s \"%s\" is not a type of root key; write p256, "
 		    "p384, rsa3072 or rsa4096",
-		    word);
-	snprintf(what, sizeof(what), "--key %s", word);
+		    spec->terms->key, word);
+	snprintf(what, sizeof(what), "%s %s", spec->terms->key, word);
 	return ca_level_check(level, ca_root_level(*kind), what, e);
 }
 
@@ -45,22 +45,23 @@ enum code ca_key_read_file(const struct cli_args *a, const char *path,
 	return rc;
 }
 
-static enum code adopt(const struct cli_args *a, const char *from,
+static enum code adopt(const struct root_spec *spec, const char *from,
     struct operator_token_key *out, struct buf *certs_pem, struct err *e)
 {
 	CLEANUP(buf_free) struct buf unwanted = {0};
 
-	if (cli_value(a, "--root-key") != NULL)
+	if (spec->key_uri != NULL)
 		return cli_usage(e,
 		    "--ca-key and --root-key cannot be combined; for an "
 		    "existing key in an HSM or KMS, give its URI to --ca-key");
 	if (key_uri_is(span_str(from)))
-		return key_uri_take_root(from, 0, out, e);
-	return ca_key_read_file(
-	    a, from, &out->key, certs_pem != NULL ? certs_pem : &unwanted, e);
+		return key_uri_take_root("--ca-key", from, 0, out, e);
+	return ca_key_read_file(spec->a, from, &out->key,
+	    certs_pem != NULL ? certs_pem : &unwanted, e);
 }
 
-static enum code kind_check(EVP_PKEY *key, uint32_t wanted, struct err *e)
+static enum code kind_check(
+    const struct root_spec *spec, EVP_PKEY *key, uint32_t wanted, struct err *e)
 {
 	char is[WORDS_MAX], asked[WORDS_MAX];
 	uint32_t kind = pki_key_kind(key);
@@ -68,33 +69,35 @@ static enum code kind_check(EVP_PKEY *key, uint32_t wanted, struct err *e)
 	if (wanted == 0 || kind == wanted)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
-	    "the existing key is of type %s, not %s; leave out --key, or name "
+	    "the existing key is of type %s, not %s; leave out %s, or name "
 	    "another key",
 	    words_text(key_words, kind, is),
-	    words_text(key_words, wanted, asked));
+	    words_text(key_words, wanted, asked), spec->terms->key);
 }
 
-enum code ca_key_take(const struct cli_args *a, uint32_t level, uint32_t usual,
-    struct operator_token_key *out, struct buf *certs_pem, struct err *e)
+enum code ca_key_take(const struct root_spec *spec, uint32_t level,
+    uint32_t usual, struct operator_token_key *out, struct buf *certs_pem,
+    struct err *e)
 {
-	const char *existing = cli_value(a, "--ca-key");
+	const char *existing = cli_value(spec->a, "--ca-key");
 	uint32_t wanted = 0, kind;
-	enum code rc = take_kind(a, level, &wanted, e);
+	enum code rc = take_kind(spec, level, &wanted, e);
 
-	*out = (struct operator_token_key){.uri = cli_value(a, "--root-key")};
+	*out = (struct operator_token_key){.uri = spec->key_uri};
 	if (rc != E_OK)
 		return rc;
 	kind = wanted != 0 ? wanted : usual;
 	if (existing != NULL)
-		rc = adopt(a, existing, out, certs_pem, e);
+		rc = adopt(spec, existing, out, certs_pem, e);
 	else if (out->uri != NULL)
-		rc = key_uri_take_root(out->uri, kind, out, e);
+		rc = key_uri_take_root(
+		    spec->terms->key_uri, out->uri, kind, out, e);
 	else
 		rc = pki_key_new(kind, &out->key, e);
 	if (rc == E_OK)
 		rc = pki_root_key_check(out->key, level, e);
 	if (rc == E_OK)
-		rc = kind_check(out->key, wanted, e);
+		rc = kind_check(spec, out->key, wanted, e);
 	if (rc != E_OK) {
 		EVP_PKEY_free(out->key);
 		*out = (struct operator_token_key){0};

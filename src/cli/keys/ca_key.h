@@ -3,7 +3,7 @@
 #ifndef QUORATE_CLI_CA_KEY_H
 #define QUORATE_CLI_CA_KEY_H
 
-#include "cli/cli.h"
+#include "cli/keys/root_spec.h"
 #include "datadir/operator.h"
 
 #define CA_KEY_TYPE_OPTION(usual)                                              \
@@ -28,13 +28,13 @@
 		    CLI_PLAIN                                                  \
 	}
 
-/* Takes the key that --key, --root-key and --ca-key describe, for a trust
+/* Takes the key that the spec or --ca-key describes, for a trust
  * domain at that feature level.  out->key is always set, for EVP_PKEY_free;
  * out->uri is set if the key stays in an HSM or KMS, and otherwise the caller
  * seals the key.  The certificates that --ca-key's file holds are appended to
  * certs_pem, which may be NULL.  usual: the type of a new key without --key. */
-enum code ca_key_take(const struct cli_args *a, uint32_t level, uint32_t usual,
-    struct operator_token_key *out, struct buf *certs_pem,
+enum code ca_key_take(const struct root_spec *spec, uint32_t level,
+    uint32_t usual, struct operator_token_key *out, struct buf *certs_pem,
     struct err *e) MUST_CHECK;
 /* What to declare for the key in dir/file at that feature level. */
 enum key_place ca_key_place_in(

@@ -67,14 +67,14 @@ static enum code unknown(const char *option, struct err *e)
 	    option);
 }
 
-enum code key_uri_take_root(const char *uri, uint32_t make,
+enum code key_uri_take_root(const char *term, const char *uri, uint32_t make,
     struct operator_token_key *out, struct err *e)
 {
 	*out = (struct operator_token_key){.uri = uri};
 	if (pkcs11_is_uri(span_str(uri)))
 		return pkcs11_take_root(uri, make, out, e);
 	return kms_is_uri(span_str(uri)) ? kms_take(uri, out, e)
-					 : unknown("--root-key", e);
+					 : unknown(term, e);
 }
 
 enum code key_uri_take_operator(

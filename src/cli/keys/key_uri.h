@@ -21,8 +21,8 @@ enum code key_uri_open_operator(
 
 /* The key for a new file; the caller frees out->key, also after an error.
  * make: the enum ca_key_kind that an HSM generates if the key does not exist,
- * or 0.  A key in a KMS must exist. */
-enum code key_uri_take_root(const char *uri, uint32_t make,
+ * or 0.  A key in a KMS must exist.  term: the setting that gave the URI. */
+enum code key_uri_take_root(const char *term, const char *uri, uint32_t make,
     struct operator_token_key *out, struct err *e) MUST_CHECK;
 /* The same for --operator-key.  Without that option, out is empty. */
 enum code key_uri_take_operator(const struct cli_args *a,

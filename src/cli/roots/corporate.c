@@ -1,4 +1,4 @@
-/* corporate.c -- From --chain, --crl, --anchor and --crl-url to an upstream. */
+/* corporate.c -- From the chain, CRLs and anchor of a spec to an upstream. */
 #include "cli/roots/corporate.h"
 
 #include <string.h>
@@ -38,63 +38,63 @@ static bool is_http(struct span url)
 	       url.len > 0;
 }
 
-static enum code values_check(const struct cli_args *a, struct err *e)
+static enum code values_check(const struct root_spec *spec, struct err *e)
 {
-	const char *anchor = cli_value(a, "--anchor"), *url;
+	const char *anchor = spec->anchor, *term = spec->terms->crl_url;
 	struct err why;
 
 	if (anchor != NULL && strcmp(anchor, "corporate") != 0 &&
 	    strcmp(anchor, "own") != 0)
-		return cli_usage(
-		    e, "--anchor \"%s\": write corporate or own", anchor);
-	for (size_t i = 0; (url = cli_nth(a, "--crl-url", i)) != NULL; i++) {
-		if (url_spelling_check("--crl-url", span_str(url), &why) !=
-		    E_OK)
+		return cli_usage(e, "%s \"%s\": write corporate or own",
+		    spec->terms->anchor, anchor);
+	for (size_t i = 0; i < spec->crl_urls.n; i++) {
+		const char *url = spec->crl_urls.at[i];
+
+		if (url_spelling_check(term, span_str(url), &why) != E_OK)
 			return cli_usage(e, "%s", why.text);
 		if (strcmp(url, URL_DEFAULT) != 0 && !is_http(span_str(url)))
 			return cli_usage(e,
-			    "--crl-url \"%s\": write an http:// or "
-			    "https:// URL of at most %d characters, or "
-			    "`" URL_DEFAULT "`",
-			    url, CA_UPSTREAM_URL_MAX);
+			    "%s \"%s\": write an http:// or https:// URL of at "
+			    "most %d characters, or `" URL_DEFAULT "`",
+			    term, url, CA_UPSTREAM_URL_MAX);
 	}
 	return E_OK;
 }
 
-enum code corporate_usage(const struct cli_args *a, bool changes, struct err *e)
+enum code corporate_usage(
+    const struct root_spec *spec, bool changes, struct err *e)
 {
-	bool csr = cli_value(a, "--csr") != NULL;
-	bool chain = cli_value(a, "--chain") != NULL;
-	bool crl = cli_value(a, "--crl") != NULL;
+	bool csr = cli_value(spec->a, "--csr") != NULL;
+	bool chain = spec->chains.n > 0, crl = spec->crls.n > 0;
 
 	if (csr && (chain || crl))
 		return cli_usage(e,
 		    "--csr cannot be combined with --chain or --crl: --csr "
 		    "writes the request, and a later command takes the answer");
 	if (!changes && !csr && !chain &&
-	    (crl || cli_value(a, "--anchor") != NULL ||
-		cli_value(a, "--crl-url") != NULL))
+	    (crl || spec->anchor != NULL || spec->crl_urls.n > 0))
 		return cli_usage(e,
 		    "--crl, --anchor and --crl-url are for a root under a "
 		    "corporate CA, and need --chain");
-	return values_check(a, e);
+	return values_check(spec, e);
 }
 
 enum code corporate_settings(
-    struct ca_upstream *u, const struct cli_args *a, struct err *e)
+    struct ca_upstream *u, const struct root_spec *spec, struct err *e)
 {
-	const char *anchor = cli_value(a, "--anchor"), *url;
+	if (spec->anchor != NULL)
+		u->anchor = strcmp(spec->anchor, "own") == 0
+				? CA_ANCHOR_OWN
+				: CA_ANCHOR_CORPORATE;
+	for (size_t i = 0; i < spec->crl_urls.n; i++) {
+		const char *url = spec->crl_urls.at[i];
 
-	if (anchor != NULL)
-		u->anchor = strcmp(anchor, "own") == 0 ? CA_ANCHOR_OWN
-						       : CA_ANCHOR_CORPORATE;
-	for (size_t i = 0; (url = cli_nth(a, "--crl-url", i)) != NULL; i++) {
 		if (i + 1 >= u->certs_n)
 			return cli_usage(e,
-			    "--crl-url is given more often than there are CAs "
+			    "%s is given more often than there are CAs "
 			    "above ours (%zu); give one for each, from our "
 			    "issuer to the root",
-			    i);
+			    spec->terms->crl_url, i);
 		u->urls[i] =
 		    strcmp(url, URL_DEFAULT) == 0 ? SPAN_EMPTY : span_str(url);
 	}
@@ -128,12 +128,15 @@ static enum code add(struct span list[CHAIN_OFFER_MAX], size_t *n,
 }
 
 /* Each file has at least one item of that kind. */
-static enum code read_all(struct corporate *c, const struct cli_args *a,
-    const char *option, enum certfile_kind kind, struct err *e)
+static enum code read_all(struct corporate *c, const struct root_spec *spec,
+    enum certfile_kind kind, struct err *e)
 {
-	const char *path;
+	const struct root_terms *t = spec->terms;
+	const struct root_values *paths =
+	    kind == CERTFILE_CRL ? &spec->crls : &spec->chains;
 
-	for (size_t i = 0; (path = cli_nth(a, option, i)) != NULL; i++) {
+	for (size_t i = 0; i < paths->n; i++) {
+		const char *path = paths->at[i];
 		size_t had = certfile_count(&c->files, kind);
 		enum code rc = certfile_read(&c->files, path,
 		    kind == CERTFILE_CRL ? CA_UPSTREAM_CRL_FILE_MAX
@@ -144,23 +147,24 @@ static enum code read_all(struct corporate *c, const struct cli_args *a,
 			return rc;
 		if (certfile_count(&c->files, kind) == had)
 			return err_set(e, E_INVAL,
-			    "%s %s holds no %s; certificates go to --chain, "
-			    "and CRLs to --crl",
-			    option, path,
-			    kind == CERTFILE_CRL ? "CRL" : "certificate");
+			    "%s %s holds no %s; certificates go to %s, and "
+			    "CRLs to %s",
+			    kind == CERTFILE_CRL ? t->crl : t->chain, path,
+			    kind == CERTFILE_CRL ? "CRL" : "certificate",
+			    t->chain, t->crl);
 	}
 	return E_OK;
 }
 
 enum code corporate_read(
-    struct corporate *c, const struct cli_args *a, struct err *e)
+    struct corporate *c, const struct root_spec *spec, struct err *e)
 {
 	struct chain_offer *o = &c->offer;
 	char unused[CERTFILE_TEXT_MAX];
-	enum code rc = read_all(c, a, "--chain", CERTFILE_CERT, e);
+	enum code rc = read_all(c, spec, CERTFILE_CERT, e);
 
 	if (rc == E_OK)
-		rc = read_all(c, a, "--crl", CERTFILE_CRL, e);
+		rc = read_all(c, spec, CERTFILE_CRL, e);
 	for (size_t i = 0; rc == E_OK && i < c->files.n; i++) {
 		const struct certfile_item *it = &c->files.items[i];
 
@@ -172,9 +176,10 @@ enum code corporate_read(
 	}
 	if (rc == E_OK &&
 	    certfile_unused(&c->files, CERTFILE_CERT | CERTFILE_CRL, unused)) {
-		fputs("Warning: --chain and --crl ignore ", a->err);
-		output_text(a->err, unused);
-		fputs(".\n", a->err);
+		fprintf(spec->err, "Warning: %s and %s ignore ",
+		    spec->terms->chain, spec->terms->crl);
+		output_text(spec->err, unused);
+		fputs(".\n", spec->err);
 	}
 	return rc;
 }
@@ -255,7 +260,8 @@ static bool misses_delta(const struct ca_upstream *u, size_t i)
 	return n > 0 && !any_fetchable(points, n);
 }
 
-static void warn_chain(const struct corporate *c, struct buf *warnings)
+static void warn_chain(
+    const struct corporate *c, const char *url_term, struct buf *warnings)
 {
 	const struct ca_upstream *u = &c->upstream;
 	CLEANUP(buf_free) struct buf name = {0};
@@ -265,15 +271,15 @@ static void warn_chain(const struct corporate *c, struct buf *warnings)
 		if (!corporate_is_fetched(u, i) && u->crls[i].len == 0)
 			buf_printf(warnings,
 			    "nodes have no CRL of \"%s\" and cannot fetch one, "
-			    "so they will not notice a revocation; --crl-url "
+			    "so they will not notice a revocation; %s "
 			    "changes that\n",
-			    subject_text(&name, u->certs[i + 1]));
+			    subject_text(&name, u->certs[i + 1]), url_term);
 		else if (!corporate_is_fetched(u, i))
 			buf_printf(warnings,
 			    "nodes cannot fetch the CRL of \"%s\": there is no "
-			    "HTTP distribution point. Set --crl-url, or run "
+			    "HTTP distribution point. Set %s, or run "
 			    "quorate crl upload before each CRL expires\n",
-			    subject_text(&name, u->certs[i + 1]));
+			    subject_text(&name, u->certs[i + 1]), url_term);
 		else if (misses_delta(u, i))
 			buf_printf(warnings,
 			    "the delta CRL of \"%s\" has no HTTP URL, so nodes "
@@ -364,14 +370,13 @@ static enum code check_names(const struct corporate *c,
 		   : rc;
 }
 
-static enum code refuse_self_signed(const struct cli_args *a, struct err *e)
+static enum code refuse_self_signed(const struct root_spec *spec, struct err *e)
 {
-	if (cli_value(a, "--ca-key") == NULL)
+	if (cli_value(spec->a, "--ca-key") == NULL)
 		return err_set(e, E_INVAL,
 		    "the only certificate for this CA's key is self-signed; "
 		    "give the one that the corporate CA issued");
-	if (cli_value(a, "--anchor") != NULL ||
-	    cli_value(a, "--crl-url") != NULL)
+	if (spec->anchor != NULL || spec->crl_urls.n > 0)
 		return cli_usage(e,
 		    "the adopted CA is self-signed, so no corporate CA is "
 		    "above it: leave out --anchor and --crl-url");
@@ -393,13 +398,13 @@ static void suggest_own_anchor(
 	    pki_upstream_links(own.path.certs[0], &own.upstream, &why) &&
 	    check_profiles(&own, f->view, &why) == E_OK &&
 	    check_names(&own, f, &ignored, &why) == E_OK)
-		err_set(e, refusal.code,
-		    "%s. The chain works as it is with --anchor own",
-		    refusal.text);
+		err_set(e, refusal.code, "%s. The chain works as it is with %s",
+		    refusal.text, chain_advice_of(&c->offer)->own_anchor);
 }
 
 /* A node outside Kubernetes may get a mesh later, so init cannot tell. */
-static void suggest_protocols_only(const struct corporate *c, struct err *e)
+static void suggest_protocols_only(
+    const struct corporate *c, const char *how, struct err *e)
 {
 	struct corporate plain = {.offer = c->offer};
 	struct err why = {0};
@@ -407,66 +412,68 @@ static void suggest_protocols_only(const struct corporate *c, struct err *e)
 
 	plain.offer.without_istio = true;
 	if (chain_check(&plain.offer, &plain.path, &ignored, &why) == E_OK)
-		err_append(e, 0,
-		    ". Without a mesh, add --set "
-		    "kubernetes.protocols_only=true");
+		err_append(e, 0, ". Without a mesh, add %s", how);
 }
 
 /* A path that Istio accepts is preferred also where no node serves Istio. */
-static enum code find_path(struct corporate *c, const struct cli_args *a,
+static enum code find_path(struct corporate *c, const struct root_spec *spec,
     const struct corporate_for *f, struct buf *warnings, struct err *e)
 {
 	enum code rc = chain_check(&c->offer, &c->path, warnings, e);
 
-	if (rc == E_INVAL && (f->view != NULL ? !served_ask(a->session).istio
-					      : f->protocols_only)) {
+	if (rc == E_INVAL &&
+	    (f->view != NULL ? !served_ask(spec->a->session).istio
+			     : f->protocols_only)) {
 		c->offer.without_istio = true;
 		rc = chain_check(&c->offer, &c->path, warnings, e);
 	}
 	if (rc == E_INVAL && c->offer.anchored)
 		suggest_own_anchor(c, f, e);
-	if (rc == E_INVAL && f->view == NULL && !cli_flag(a, "--kube-context"))
-		suggest_protocols_only(c, e);
+	if (rc == E_INVAL && f->view == NULL &&
+	    spec->terms->without_mesh != NULL &&
+	    !cli_flag(spec->a, "--kube-context"))
+		suggest_protocols_only(c, spec->terms->without_mesh, e);
 	return rc;
 }
 
-enum code corporate_check(struct corporate *c, const struct cli_args *a,
+enum code corporate_check(struct corporate *c, const struct root_spec *spec,
     const struct corporate_for *f, struct err *e)
 {
 	static const struct ca_upstream none;
 	const struct ca_upstream *before =
 	    f->before != NULL ? f->before : &none;
-	const char *anchor = cli_value(a, "--anchor");
+	const char *anchor = spec->anchor;
 	uint32_t level = f->view != NULL ? f->view->level : ca_level_max();
 	CLEANUP(buf_free) struct buf warnings = {0}, of_names = {0};
 	enum code rc;
 
 	c->offer.spki = f->spki;
+	c->offer.advice = spec->terms->advice;
 	c->offer.trust_domain = f->trust_domain;
 	c->offer.now_s = clock_unix_ms() / 1000;
 	c->offer.anchored = anchor != NULL ? strcmp(anchor, "own") != 0
 					   : before->certs_n == 0 ||
 						 ca_upstream_anchors(before);
-	if ((rc = cli_level(a, &level, e)) != E_OK)
+	if ((rc = cli_level(spec->a, &level, e)) != E_OK)
 		return rc;
 	c->offer.crls_optional = level >= CA_LEVEL_1_2;
-	rc = find_path(c, a, f, &warnings, e);
+	rc = find_path(c, spec, f, &warnings, e);
 	if (rc == E_OK && c->path.n == 1)
-		rc = refuse_self_signed(a, e);
+		rc = refuse_self_signed(spec, e);
 	if (rc == E_OK) {
 		take_path(&c->upstream, &c->path);
 		inherit(&c->upstream, before);
-		rc = corporate_settings(&c->upstream, a, e);
+		rc = corporate_settings(&c->upstream, spec, e);
 	}
 	if (rc == E_OK)
 		rc = check_profiles(c, f->view, e);
 	if (rc == E_OK)
 		rc = check_names(c, f, &of_names, e);
 	if (rc == E_OK && !f->quiet) {
-		warn_chain(c, &warnings);
-		corporate_crls_warn(c, before, &warnings);
-		output_clauses(a->err, buf_span(&warnings));
-		output_warnings(a->err, buf_span(&of_names));
+		warn_chain(c, spec->terms->crl_url, &warnings);
+		corporate_crls_warn(c, before, spec->terms->crl_url, &warnings);
+		output_clauses(spec->err, buf_span(&warnings));
+		output_warnings(spec->err, buf_span(&of_names));
 	}
 	return rc;
 }
@@ -475,11 +482,13 @@ enum code corporate_check_again(struct session *s, const struct ca_view *v,
     const struct ca_upstream *u, struct err *e)
 {
 	CLEANUP(corporate_free) struct corporate c = {0};
+	struct root_spec *spec = ROOT_SPEC(s->args);
 	struct chain_identity ours;
 	enum code rc = chain_identity_of(u->certs[0], &ours)
 			   ? E_OK
 			   : err_set(e, E_INVAL, "the chain is not in DER");
 
+	spec->err = s->err;
 	for (size_t i = 0; rc == E_OK && i < u->certs_n; i++)
 		if (u->crls[i].len > 0)
 			rc = add(c.offer.crls, &c.offer.crls_n, u->crls[i],
@@ -487,7 +496,7 @@ enum code corporate_check_again(struct session *s, const struct ca_view *v,
 	if (rc == E_OK)
 		rc = corporate_recall(&c, s, u, true, e);
 	if (rc == E_OK)
-		rc = corporate_check(&c, s->args,
+		rc = corporate_check(&c, spec,
 		    &(struct corporate_for){.spki = ours.spki,
 			.trust_domain = v->trust_domain,
 			.view = v,
@@ -498,22 +507,22 @@ enum code corporate_check_again(struct session *s, const struct ca_view *v,
 
 /* ---- The root that stands for it ---- */
 
-static void note_subject(
-    const struct cli_args *a, struct span asked, struct span got)
+static void note_subject(FILE *err, struct span asked, struct span got)
 {
 	CLEANUP(buf_free) struct buf one = {0}, other = {0};
 
 	if (asked.len > 0 && pki_dn_text(&one, asked, NULL) == E_OK &&
 	    pki_dn_text(&other, got, NULL) == E_OK &&
 	    !span_eq(buf_span(&one), buf_span(&other)))
-		fprintf(a->err,
+		fprintf(err,
 		    "Warning: the certificate's subject is %.*s, not %.*s; "
 		    "the certificate's is used.\n",
 		    SPAN_ARG(buf_span(&other)), SPAN_ARG(buf_span(&one)));
 }
 
 enum code corporate_root(struct buf *der, struct corporate *c,
-    const struct cli_args *a, EVP_PKEY *key, struct span asked, struct err *e)
+    const struct root_spec *spec, EVP_PKEY *key, struct span asked,
+    struct err *e)
 {
 	struct pki_root_plan plan = {.now_s = c->offer.now_s,
 	    .not_after_s = c->path.n == 1 ? c->path.end_s : 0};
@@ -523,7 +532,7 @@ enum code corporate_root(struct buf *der, struct corporate *c,
 		rc = pki_root_make_as(der, key, &plan, e);
 	if (rc != E_OK)
 		return rc;
-	note_subject(a, asked, plan.subject);
+	note_subject(spec->err, asked, plan.subject);
 	/* What the first node would otherwise refuse when it starts. */
 	return c->upstream.certs_n == 0 ||
 		       pki_upstream_links(buf_span(der), &c->upstream, e)

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CLI_CORPORATE_H
 #define QUORATE_CLI_CORPORATE_H
 
+#include "cli/keys/root_spec.h"
 #include "cli/session/session.h"
 #include "pki/certfile.h"
 #include "pki/foreign/chain_check.h"
@@ -45,10 +46,10 @@ void corporate_free(struct corporate *c);
 /* Refuses options that contradict each other, before anything is made.
  * changes: --anchor and --crl-url may be given without --csr or --chain. */
 enum code corporate_usage(
-    const struct cli_args *a, bool changes, struct err *e) MUST_CHECK;
-/* Reads every --chain and --crl. */
-enum code corporate_read(
-    struct corporate *c, const struct cli_args *a, struct err *e) MUST_CHECK;
+    const struct root_spec *spec, bool changes, struct err *e) MUST_CHECK;
+/* Reads the files of the chain and the CRLs. */
+enum code corporate_read(struct corporate *c, const struct root_spec *spec,
+    struct err *e) MUST_CHECK;
 /* Adds the CAs of u above ours, the CRLs of theirs that a node has now, and if
  * `ours`, u's subordinate certificate.  It borrows from u. */
 enum code corporate_recall(struct corporate *c, struct session *s,
@@ -63,14 +64,14 @@ struct corporate_for {
 	bool quiet;          /* the warnings were printed at an earlier step */
 };
 /* Finds and checks the chain, prints the warnings, and sets c->upstream. */
-enum code corporate_check(struct corporate *c, const struct cli_args *a,
+enum code corporate_check(struct corporate *c, const struct root_spec *spec,
     const struct corporate_for *f, struct err *e) MUST_CHECK;
 /* The same for a chain that a signed command carries. */
 enum code corporate_check_again(struct session *s, const struct ca_view *v,
     const struct ca_upstream *u, struct err *e) MUST_CHECK;
-/* Applies --anchor and --crl-url to u. */
-enum code corporate_settings(
-    struct ca_upstream *u, const struct cli_args *a, struct err *e) MUST_CHECK;
+/* Applies the anchor and the CRL URLs to u. */
+enum code corporate_settings(struct ca_upstream *u,
+    const struct root_spec *spec, struct err *e) MUST_CHECK;
 /* Can nodes fetch the CRL that covers u->certs[i]? */
 bool corporate_is_fetched(const struct ca_upstream *u, size_t i);
 /* Are the certificates, the anchor and the URLs the same? */
@@ -78,7 +79,7 @@ bool corporate_same(const struct ca_upstream *a, const struct ca_upstream *b);
 /* Appends the self-signed certificate that stands for the chain's first.
  * asked: the subject that was requested, or empty. */
 enum code corporate_root(struct buf *der, struct corporate *c,
-    const struct cli_args *a, EVP_PKEY *key, struct span asked,
+    const struct root_spec *spec, EVP_PKEY *key, struct span asked,
     struct err *e) MUST_CHECK;
 
 /* Lines of a summary, and the same for programs; NULL if u is none. */

@@ -70,7 +70,7 @@ static bool has_stale_url(
 }
 
 void corporate_crls_warn(const struct corporate *c,
-    const struct ca_upstream *before, struct buf *lines)
+    const struct ca_upstream *before, const char *url_term, struct buf *lines)
 {
 	const struct ca_upstream *u = &c->upstream;
 
@@ -92,7 +92,7 @@ void corporate_crls_warn(const struct corporate *c,
 			buf_printf(lines,
 			    "this chain needs another CRL of \"%s\" than the "
 			    "one that nodes fetch from %.*s; give its address "
-			    "with --crl-url\n",
-			    ca.name, SPAN_ARG(before->urls[i]));
+			    "with %s\n",
+			    ca.name, SPAN_ARG(before->urls[i]), url_term);
 	}
 }

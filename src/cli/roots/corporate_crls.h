@@ -5,8 +5,9 @@
 
 #include "cli/roots/corporate.h"
 
-/* Appends a line for each.  before: the chain whose settings it inherits. */
+/* Appends a line for each.  before: the chain whose settings it inherits.
+ * url_term: the setting that gives a CRL's address. */
 void corporate_crls_warn(const struct corporate *c,
-    const struct ca_upstream *before, struct buf *lines);
+    const struct ca_upstream *before, const char *url_term, struct buf *lines);
 
 #endif

@@ -93,22 +93,23 @@ static enum code take_key(struct init_root *r, const struct cli_args *a,
 		if (key_uri_is(buf_span(&r->stored)) &&
 		    buf_add_u8(&r->stored, 0))
 			p->root_key.uri = (const char *)r->stored.p;
-		return new_root_reopen(
-		    a, init_root_key_dir(p), ROOT_KEY, &p->root_key.key, e);
+		return new_root_reopen(ROOT_SPEC(a), init_root_key_dir(p),
+		    ROOT_KEY, &p->root_key.key, e);
 	}
-	rc = ca_key_take(a, level_of(p), CA_KEY_P256, &p->root_key, &certs, e);
+	rc = ca_key_take(
+	    ROOT_SPEC(a), level_of(p), CA_KEY_P256, &p->root_key, &certs, e);
 	if (rc == E_OK && certs.len > 0)
 		rc = certfile_parse(&r->corporate.files,
 		    cli_value(a, "--ca-key"), buf_span(&certs), e);
 	return rc;
 }
 
-static enum code take_chain(struct init_root *r, const struct cli_args *a,
+static enum code take_chain(struct init_root *r, const struct root_spec *spec,
     struct datadir_init *p, struct err *e)
 {
 	struct corporate *c = &r->corporate;
 	CLEANUP(buf_free) struct buf spki = {0};
-	enum code rc = corporate_read(c, a, e);
+	enum code rc = corporate_read(c, spec, e);
 
 	if (rc == E_OK && c->offer.certs_n == 0)
 		return cli_usage(e,
@@ -117,21 +118,21 @@ static enum code take_chain(struct init_root *r, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = pki_key_spki(&spki, p->root_key.key, e);
 	if (rc == E_OK)
-		rc = corporate_check(c, a,
+		rc = corporate_check(c, spec,
 		    &(struct corporate_for){.spki = buf_span(&spki),
 			.trust_domain = span_str(p->trust_domain),
 			.protocols_only = r->protocols_only},
 		    e);
 	if (rc == E_OK)
-		rc = corporate_root(
-		    &r->cert, c, a, p->root_key.key, buf_span(&r->subject), e);
+		rc = corporate_root(&r->cert, c, spec, p->root_key.key,
+		    buf_span(&r->subject), e);
 	p->upstream = c->upstream;
 	return rc;
 }
 
 /* Our root's CRL can list only serial numbers of our own form. */
 static enum code check_adopted(
-    const struct corporate *c, const struct cli_args *a, struct err *e)
+    const struct corporate *c, FILE *err, struct err *e)
 {
 	struct span ours = c->path.certs[0];
 
@@ -151,28 +152,29 @@ static enum code check_adopted(
 	fputs("Warning: quorate signs this CA's CRL from now on, and starts "
 	      "with an empty one.\nCertificates that the CA issued before "
 	      "stay valid, even those that it revoked.\n",
-	    a->err);
+	    err);
 	return E_OK;
 }
 
-enum code init_root_cert(struct init_root *r, const struct cli_args *a,
+enum code init_root_cert(struct init_root *r, const struct root_spec *spec,
     struct datadir_init *p, struct err *e)
 {
 	enum code rc =
-	    given(a, "--chain") || p->adopted
-		? take_chain(r, a, p, e)
+	    spec->chains.n > 0 || p->adopted
+		? take_chain(r, spec, p, e)
 		: new_root_self_signed(&r->cert, p->root_key.key,
 		      buf_span(&r->subject), span_str(p->trust_domain), e);
 
 	p->root_cert = buf_span(&r->cert);
-	return rc == E_OK && p->adopted ? check_adopted(&r->corporate, a, e)
-					: rc;
+	return rc == E_OK && p->adopted
+		   ? check_adopted(&r->corporate, spec->err, e)
+		   : rc;
 }
 
 enum code init_root_take(struct init_root *r, const struct cli_args *a,
     struct datadir_init *p, struct err *e)
 {
-	enum code rc = new_root_subject(&r->subject, a, e);
+	enum code rc = new_root_subject(&r->subject, ROOT_SPEC(a), e);
 
 	p->pending = pending_is(p->admin_dir);
 	if (rc == E_OK && datadir_has(init_root_key_dir(p), ROOT_KEY))
@@ -182,7 +184,7 @@ enum code init_root_take(struct init_root *r, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = take_key(r, a, p, e);
 	if (rc == E_OK && !given(a, "--csr"))
-		rc = init_root_cert(r, a, p, e);
+		rc = init_root_cert(r, ROOT_SPEC(a), p, e);
 	if (rc == E_OK && !p->pending && p->root_key.uri == NULL)
 		rc = passphrase_get(a, true, &r->passphrase, e);
 	p->passphrase = buf_span(&r->passphrase);

@@ -19,7 +19,7 @@ enum code init_root_take(struct init_root *r, const struct cli_args *a,
     struct datadir_init *p, struct err *e) MUST_CHECK;
 /* Its second half: the certificate and the chain, for p->root_key and
  * r->subject. */
-enum code init_root_cert(struct init_root *r, const struct cli_args *a,
+enum code init_root_cert(struct init_root *r, const struct root_spec *spec,
     struct datadir_init *p, struct err *e) MUST_CHECK;
 /* The directory that has root.key, or gets it. */
 const char *init_root_key_dir(const struct datadir_init *p);

@@ -58,22 +58,23 @@ static bool may_be_from_openssl(const char *text)
 }
 
 enum code new_root_subject(
-    struct buf *der, const struct cli_args *a, struct err *e)
+    struct buf *der, const struct root_spec *spec, struct err *e)
 {
-	const char *text = cli_value(a, "--subject");
+	const char *text = spec->subject;
 	struct err why = {0};
 
-	if (text == NULL && cli_value(a, "--csr") != NULL)
+	if (text == NULL && cli_value(spec->a, "--csr") != NULL)
 		return cli_usage(e, "--csr needs --subject, such as --subject "
 				    "'CN=Mesh CA,O=Corp,C=US'");
 	if (text != NULL && may_be_from_openssl(text))
-		fputs("quorate: warning: --subject is read in RFC 4514's "
-		      "order, the reverse of OpenSSL's; if OpenSSL printed it, "
-		      "keep \"subject=\" before it\n",
-		    a->err);
+		fprintf(spec->err,
+		    "quorate: warning: %s is read in RFC 4514's "
+		    "order, the reverse of OpenSSL's; if OpenSSL printed it, "
+		    "keep \"subject=\" before it\n",
+		    spec->terms->subject);
 	if (text != NULL && pki_dn_parse(der, span_str(text), &why) != E_OK)
-		return cli_usage(e, "--subject: %s", why.text);
-	return csr_place_check(a, e);
+		return cli_usage(e, "%s: %s", spec->terms->subject, why.text);
+	return csr_place_check(spec->a, e);
 }
 
 enum code new_root_self_signed(struct buf *der, EVP_PKEY *key,
@@ -88,23 +89,22 @@ enum code new_root_self_signed(struct buf *der, EVP_PKEY *key,
 
 /* ---- The key of an earlier --csr ---- */
 
-/* The option that contradicts the stored key, or NULL. */
-static enum code find_conflict(const struct cli_args *a, struct span stored,
+/* The setting that contradicts the stored key, or NULL. */
+static enum code find_conflict(const struct root_spec *spec, struct span stored,
     EVP_PKEY *key, const char **option, struct err *e)
 {
-	const char *kind = cli_value(a, "--key");
-	const char *uri = cli_value(a, "--root-key");
+	const char *kind = spec->key, *uri = spec->key_uri;
 	struct operator_token_key adopted = {0};
 	enum code rc = E_OK;
 
 	*option = NULL;
 	if (kind != NULL &&
 	    words_bit(key_words, span_str(kind)) != pki_key_kind(key))
-		*option = "--key";
+		*option = spec->terms->key;
 	else if (uri != NULL && !key_uri_matches(stored, uri))
-		*option = "--root-key";
-	else if (cli_value(a, "--ca-key") != NULL &&
-		 (rc = ca_key_take(a, ca_level_max(), CA_KEY_P256, &adopted,
+		*option = spec->terms->key_uri;
+	else if (cli_value(spec->a, "--ca-key") != NULL &&
+		 (rc = ca_key_take(spec, ca_level_max(), CA_KEY_P256, &adopted,
 		      NULL, e)) == E_OK &&
 		 EVP_PKEY_eq(adopted.key, key) != 1)
 		*option = "--ca-key";
@@ -112,7 +112,7 @@ static enum code find_conflict(const struct cli_args *a, struct span stored,
 	return rc;
 }
 
-enum code new_root_reopen(const struct cli_args *a, const char *dir,
+enum code new_root_reopen(const struct root_spec *spec, const char *dir,
     const char *file, EVP_PKEY **out, struct err *e)
 {
 	CLEANUP(buf_free) struct buf stored = {0};
@@ -121,10 +121,10 @@ enum code new_root_reopen(const struct cli_args *a, const char *dir,
 	enum code rc = datadir_get_private(dir, file, &stored, e);
 
 	if (rc == E_OK &&
-	    (rc = root_key_load(a, buf_span(&stored), out, e)) != E_OK)
+	    (rc = root_key_load(spec->a, buf_span(&stored), out, e)) != E_OK)
 		(void)err_wrap(e, rc, "opening %s/%s", dir, file);
 	if (rc == E_OK)
-		rc = find_conflict(a, buf_span(&stored), *out, &option, e);
+		rc = find_conflict(spec, buf_span(&stored), *out, &option, e);
 	if (rc == E_OK && option != NULL)
 		rc = err_set(e, E_CONFLICT,
 		    "%s/%s already holds the %s key of an earlier command, and "

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CLI_NEW_ROOT_H
 #define QUORATE_CLI_NEW_ROOT_H
 
+#include "cli/keys/root_spec.h"
 #include "cli/session/session.h"
 
 #define SUBJECT_OPTION                                                         \
@@ -12,17 +13,17 @@
 		    CLI_PLAIN                                                  \
 	}
 
-/* Appends the DER Name of --subject, if that was given.  With --csr, it must
+/* Appends the DER Name of the subject, if that was given.  With --csr, it must
  * be, and the file may replace only another request. */
 enum code new_root_subject(
-    struct buf *der, const struct cli_args *a, struct err *e) MUST_CHECK;
+    struct buf *der, const struct root_spec *spec, struct err *e) MUST_CHECK;
 /* Appends a self-signed root with that subject, or if it is empty, with one
  * that names the trust domain. */
 enum code new_root_self_signed(struct buf *der, EVP_PKEY *key,
     struct span subject, struct span td, struct err *e) MUST_CHECK;
-/* Opens the key that an earlier --csr stored in dir/file.  E_CONFLICT: --key,
- * --root-key or --ca-key describes another. */
-enum code new_root_reopen(const struct cli_args *a, const char *dir,
+/* Opens the key that an earlier --csr stored in dir/file.  E_CONFLICT: the
+ * spec or --ca-key describes another. */
+enum code new_root_reopen(const struct root_spec *spec, const char *dir,
     const char *file, EVP_PKEY **out, struct err *e) MUST_CHECK;
 
 /* Refuses a --csr that would replace anything but another request. */

@@ -122,7 +122,8 @@ static enum code survey(struct root_next *n, const struct cli_args *a,
 		rc = kept_options_take(&n->options, a, s->key_dir, NEXT_OPTIONS,
 		    *waits ? KEPT_OPEN : KEPT_NOTHING, e);
 	if (rc == E_OK)
-		rc = new_root_subject(&n->subject, &n->options.args, e);
+		rc = new_root_subject(
+		    &n->subject, ROOT_SPEC(&n->options.args), e);
 	return rc == E_OK ? forget_withdrawn(s, &n->cert, e) : rc;
 }
 
@@ -182,7 +183,8 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 	enum code rc = !given(a, "--csr") ? root_key_need(a, s, e) : E_OK;
 
 	if (rc == E_OK)
-		rc = ca_key_take(a, v->level, kind_after(v), &key, NULL, e);
+		rc = ca_key_take(
+		    ROOT_SPEC(a), v->level, kind_after(v), &key, NULL, e);
 	n->key = key.key;
 	if (rc == E_OK && (rc = warn_used_key(s, key.key, e)) == E_OK)
 		warn_other_key(a, s, v, &key);
@@ -246,7 +248,8 @@ enum code root_next_request(struct root_next *n, const struct cli_args *a,
 
 	if (rc == E_OK)
 		rc = waits || n->cert.len > 0
-			 ? new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e)
+			 ? new_root_reopen(
+			       ROOT_SPEC(a), s->key_dir, NEXT_KEY, &n->key, e)
 			 : make_key(n, a, s, v, e);
 	if (rc == E_OK)
 		rc = datadir_put(s->key_dir, NEXT_OPTIONS,
@@ -271,16 +274,17 @@ static enum code check_chain(struct root_next *n, const struct cli_args *a,
     struct session *s, const struct ca_view *v, struct err *e)
 {
 	CLEANUP(buf_free) struct buf spki = {0};
-	enum code rc = corporate_read(&n->corporate, a, e);
+	enum code rc = corporate_read(&n->corporate, ROOT_SPEC(a), e);
 
 	if (rc == E_OK)
 		rc = corporate_recall(&n->corporate, s, &v->upstream, false, e);
 	if (rc == E_OK)
-		rc = new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e);
+		rc = new_root_reopen(
+		    ROOT_SPEC(a), s->key_dir, NEXT_KEY, &n->key, e);
 	if (rc == E_OK)
 		rc = pki_key_spki(&spki, n->key, e);
 	if (rc == E_OK)
-		rc = corporate_check(&n->corporate, a,
+		rc = corporate_check(&n->corporate, ROOT_SPEC(a),
 		    &(struct corporate_for){.spki = buf_span(&spki),
 			.trust_domain = v->trust_domain,
 			.view = v,
@@ -302,8 +306,8 @@ static enum code prepare_subordinate(struct root_next *n,
 			      buf_span(&n->cert), &n->corporate.upstream, &why))
 		return rc;
 	buf_clear(&n->cert);
-	rc = corporate_root(
-	    &n->cert, &n->corporate, a, n->key, buf_span(&n->subject), e);
+	rc = corporate_root(&n->cert, &n->corporate, ROOT_SPEC(a), n->key,
+	    buf_span(&n->subject), e);
 	if (rc == E_OK && chain_identity_of(buf_span(&n->cert), &cert))
 		warn_same_name(a, v, cert.subject);
 	return rc == E_OK ? store_cert(n, s, e) : rc;
@@ -324,7 +328,8 @@ static enum code check_stored(struct root_next *n, const struct cli_args *a,
 		    "to give up that root, remove the file",
 		    s->key_dir);
 	return given(a, "--key") || given(a, "--root-key")
-		   ? new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e)
+		   ? new_root_reopen(
+			 ROOT_SPEC(a), s->key_dir, NEXT_KEY, &n->key, e)
 		   : E_OK;
 }
 
@@ -394,7 +399,8 @@ enum code root_next_request_again(struct root_next *n, const struct cli_args *a,
 		    "%s lacks the announced root: copy " NEXT_KEY
 		    " and " NEXT_CERT " there, or give --root-key-dir",
 		    s->key_dir);
-	if ((rc = new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e)) != E_OK)
+	if ((rc = new_root_reopen(
+		 ROOT_SPEC(a), s->key_dir, NEXT_KEY, &n->key, e)) != E_OK)
 		return rc;
 	return csr_write(a,
 	    &(struct csr_request){.key = n->key,
@@ -420,7 +426,7 @@ static enum code check_announced(struct corporate *c, const struct cli_args *a,
 		return rc;
 	if (!chain_identity_of(b->certs[0], &next))
 		return err_set(e, E_INTERNAL, "the next root is malformed");
-	rc = corporate_check(c, a,
+	rc = corporate_check(c, ROOT_SPEC(a),
 	    &(struct corporate_for){.spki = next.spki,
 		.trust_domain = v->trust_domain,
 		.view = v,
@@ -487,8 +493,8 @@ enum code root_next_compare(struct root_next *n, const struct cli_args *a,
 	if (!given(a, "--chain"))
 		return E_OK;
 	wanted = *u;
-	if ((rc = corporate_read(&n->corporate, a, e)) != E_OK ||
-	    (rc = corporate_settings(&wanted, a, e)) != E_OK)
+	if ((rc = corporate_read(&n->corporate, ROOT_SPEC(a), e)) != E_OK ||
+	    (rc = corporate_settings(&wanted, ROOT_SPEC(a), e)) != E_OK)
 		return rc;
 	if (offers(&n->corporate, u->certs[0]) && corporate_same(&wanted, u)) {
 		if (brings_crl(s, &n->corporate.offer))

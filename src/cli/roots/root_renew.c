@@ -68,13 +68,13 @@ static enum code check_same_ca(
 static enum code take_chain(struct corporate *c, struct cli_args *a,
     struct session *s, const struct ca_view *v, struct err *e)
 {
-	enum code rc = corporate_read(c, a, e);
+	enum code rc = corporate_read(c, ROOT_SPEC(a), e);
 
 	if (rc == E_OK)
 		rc = corporate_recall(
 		    c, s, &v->upstream, !given(a, "--chain"), e);
 	if (rc == E_OK)
-		rc = corporate_check(c, a,
+		rc = corporate_check(c, ROOT_SPEC(a),
 		    &(struct corporate_for){.spki = v->root.spki,
 			.trust_domain = v->trust_domain,
 			.view = v,
@@ -96,7 +96,7 @@ static enum code decide(struct corporate *c, struct cli_args *a,
 		    "the root is not under a corporate CA; start with quorate "
 		    "root rotate --subject DN --csr FILE");
 	c->upstream = v->upstream;
-	rc = corporate_settings(&c->upstream, a, e);
+	rc = corporate_settings(&c->upstream, ROOT_SPEC(a), e);
 	if (rc == E_OK && ca_upstream_anchors(&c->upstream) &&
 	    !ca_upstream_anchors(&v->upstream))
 		return take_chain(c, a, s, v, e);
@@ -192,7 +192,7 @@ enum code root_renew_run(struct cli_args *a, struct err *e)
 {
 	const struct ca_view *v;
 	struct session *s;
-	enum code rc = corporate_usage(a, true, e);
+	enum code rc = corporate_usage(ROOT_SPEC(a), true, e);
 
 	if (rc != E_OK)
 		return rc;

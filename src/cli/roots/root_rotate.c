@@ -645,7 +645,7 @@ static enum code check_dry_run(const struct cli_args *a, struct err *e)
 enum code root_rotate_run(struct cli_args *a, struct err *e)
 {
 	struct rotation r = {.a = a};
-	enum code rc = corporate_usage(a, false, e);
+	enum code rc = corporate_usage(ROOT_SPEC(a), false, e);
 
 	if (rc == E_OK && cli_flag(a, "--dry-run"))
 		rc = check_dry_run(a, e);

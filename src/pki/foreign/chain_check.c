@@ -12,6 +12,16 @@
 #define SIGNATURES_MAX 512
 #define CANDIDATES_MAX 32
 
+const struct chain_advice chain_advice_options = {
+    .add_certs = "add them with another --chain FILE",
+    .add_crl = "add it with --crl FILE",
+    .own_anchor = "--anchor own"};
+
+const struct chain_advice *chain_advice_of(const struct chain_offer *o)
+{
+	return o->advice != NULL ? o->advice : &chain_advice_options;
+}
+
 struct search {
 	struct chain_cert pool[CHAIN_OFFER_MAX]; /* latest expiry first */
 	size_t pool_n, signatures, candidates;
@@ -150,8 +160,9 @@ static void note_dead_end(struct search *s, bool name_found)
 		err_set(&s->dead_end, E_INVAL,
 		    "the certificate of \"%s\", which issued \"%s\", is "
 		    "missing; ask for every CA certificate up to and including "
-		    "the root, and add them with another --chain FILE",
-		    issuer, top->name);
+		    "the root, and %s",
+		    issuer, top->name,
+		    chain_advice_of(s->path.offer)->add_certs);
 }
 
 static bool is_on(

@@ -11,6 +11,13 @@
 #define CHAIN_PATH_MAX CA_UPSTREAM_MAX
 
 /* DER, in any order, with duplicates and strangers. */
+/* How the user gives more, in the words of a message. */
+struct chain_advice {
+	const char *add_certs, *add_crl; /* a clause after "and" */
+	const char *own_anchor;          /* the setting, with its value */
+};
+extern const struct chain_advice chain_advice_options;
+
 struct chain_offer {
 	struct span certs[CHAIN_OFFER_MAX], crls[CHAIN_OFFER_MAX];
 	size_t certs_n, crls_n;
@@ -21,7 +28,9 @@ struct chain_offer {
 	bool crls_optional; /* if not anchored; level 8 */
 	bool without_istio; /* so what only Go or Envoy rejects is a warning */
 	uint64_t now_s;
+	const struct chain_advice *advice; /* NULL: chain_advice_options */
 };
+const struct chain_advice *chain_advice_of(const struct chain_offer *o);
 
 /* Borrows from the offer. */
 struct chain_path {

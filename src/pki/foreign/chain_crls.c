@@ -78,15 +78,18 @@ static enum code check_crl(struct chain_candidate *c, size_t i, struct err *e)
 	if (g.unusable.code != E_OK)
 		return err_set(e, E_INVAL, "the CRL of \"%s\": %s",
 		    c->certs[i]->name, g.unusable.text);
-	return err_set(e, E_INVAL,
+	(void)err_set(e, E_INVAL,
 	    "the CRL of \"%s\" is missing, and %s; ask for its current CRL, "
-	    "and add it with --crl FILE%s",
+	    "and %s",
 	    c->certs[i]->name,
 	    c->offer->anchored
 		? "Envoy needs one from every CA in a chain"
 		: "it is optional only after quorate upgrade finalize",
-	    c->offer->crls_optional ? ". With --anchor own none is needed"
-				    : "");
+	    chain_advice_of(c->offer)->add_crl);
+	if (c->offer->crls_optional)
+		err_append(e, 0, ". With %s none is needed",
+		    chain_advice_of(c->offer)->own_anchor);
+	return E_INVAL;
 }
 
 enum code chain_crls_check(struct chain_candidate *c, struct err *e)

@@ -206,20 +206,21 @@ void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings)
 	const struct err *sidecars = v.rejects[VERIFIER_GO].code != E_OK
 					 ? &v.rejects[VERIFIER_GO]
 					 : &v.rejects[VERIFIER_ENVOY];
+	const char *own = chain_advice_of(c->offer)->own_anchor;
 	struct err why = {0};
 
 	if (sidecars->code != E_OK)
-		buf_printf(warnings, "%s could not use this chain: %s%s\n",
+		buf_printf(warnings, "%s could not use this chain: %s%s%s\n",
 		    sidecars == &v.rejects[VERIFIER_GO]
 			? "an Istio mesh, and any client that is written in Go,"
 			: "an Istio mesh",
-		    sidecars->text,
-		    c->offer->anchored ? ", or try --anchor own" : "");
+		    sidecars->text, c->offer->anchored ? ", or try " : "",
+		    c->offer->anchored ? own : "");
 	else if (v.rejects[VERIFIER_ZTUNNEL].code != E_OK)
 		buf_printf(warnings,
-		    "Istio's ambient mode will not work: %s, or use --anchor "
-		    "own. Sidecars are not affected\n",
-		    v.rejects[VERIFIER_ZTUNNEL].text);
+		    "Istio's ambient mode will not work: %s, or use %s. "
+		    "Sidecars are not affected\n",
+		    v.rejects[VERIFIER_ZTUNNEL].text, own);
 	for (enum verifier i = 0; i < VERIFIERS; i++)
 		if (v.limits[i].code != E_OK)
 			buf_printf(warnings, "%s\n", v.limits[i].text);
