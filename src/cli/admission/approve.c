@@ -298,8 +298,9 @@ enum code approve_run(struct cli_args *a, struct err *e)
 	if (rc == E_OK && token != NULL)
 		rc = tokens_take(s, token, e);
 	if (rc == E_OK)
-		rc = kube_node_is_meant(a) ? invite_node(a, s, &r, &approved, e)
-					   : approve_find(a, s, NULL, &r, e);
+		rc = kube_node_is_meant(a)
+			 ? invite_node(s, a->operands[0], &r, &approved, e)
+			 : approve_find(a, s, NULL, &r, e);
 	if (rc == E_OK && approved != 0)
 		rc = print_member(a, s, approved, e);
 	else if (rc == E_OK && (rc = approve_request(a, s, &r, e)) == E_OK)

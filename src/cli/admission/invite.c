@@ -212,20 +212,20 @@ static enum code invite(
 				      : through_nodes(i, r, e);
 }
 
-enum code invite_node(const struct cli_args *a, struct session *s,
+enum code invite_node(struct session *s, const char *cluster,
     struct join_request *r, uint64_t *approved, struct err *e)
 {
-	struct invitation i = {.a = a,
+	struct invitation i = {.a = s->args,
 	    .s = s,
-	    .token = {.cluster = a->operands[0], .for_chart = true}};
-	enum code rc = kube_node_open(&i.k, a, e);
+	    .token = {.cluster = cluster, .for_chart = true}};
+	enum code rc = kube_node_open(&i.k, s->args, e);
 
 	if (rc == E_OK)
 		rc = find_approved(&i, approved, e);
 	if (rc == E_OK && *approved == 0)
 		rc = invite(&i, r, e);
 	if (rc == E_OK && *approved == 0)
-		kube_node_warn_host(&i.k, a->err);
+		kube_node_warn_host(&i.k, s->err);
 	kube_node_close(&i.k);
 	join_token_free(&i.token.t);
 	join_token_free(&i.token.had);

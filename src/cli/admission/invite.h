@@ -12,7 +12,7 @@
  * an earlier run has been approved; otherwise 0.
  * Errors: E_DENIED with s->change->ordered if the join token needs an
  * approval of its own; E_EXISTS if the node already has an identity. */
-enum code invite_node(const struct cli_args *a, struct session *s,
+enum code invite_node(struct session *s, const char *cluster,
     struct join_request *r, uint64_t *approved, struct err *e) MUST_CHECK;
 
 /* The same for a node that is open, with a token that never enters the log.  A

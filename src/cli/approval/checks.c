@@ -101,8 +101,8 @@ static enum code check_profile(const struct step *t, struct err *e)
 	if (p->removed ||
 	    (t->k->refusal.code == E_OK && changes_only_clients(t)))
 		return E_OK;
-	if ((rc = profile_check_chain(t->s->args, t->was, p, e)) == E_OK)
-		profile_warn(t->s->args, p);
+	if ((rc = profile_check_chain(t->s->err, t->was, p, e)) == E_OK)
+		profile_warn(t->s->err, p);
 	return rc;
 }
 

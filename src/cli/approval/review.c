@@ -76,20 +76,18 @@ static enum code try_out(
 static enum code try_quietly(
     struct session *s, struct request *r, struct checks *k, struct err *why)
 {
-	const struct cli_args *args = s->args;
-	struct cli_args quiet = *args;
+	FILE *loud = s->err;
 	char *unused = NULL;
 	size_t size;
+	FILE *quiet = open_memstream(&unused, &size);
 	enum code rc;
 
-	if ((quiet.err = open_memstream(&unused, &size)) == NULL)
+	if (quiet == NULL)
 		return err_nomem(why);
-	s->args = &quiet;
-	s->err = quiet.err;
+	s->err = quiet;
 	rc = try_out(s, r, k, why);
-	s->args = args;
-	s->err = args->err;
-	(void)fclose(quiet.err);
+	s->err = loud;
+	(void)fclose(quiet);
 	free(unused);
 	return rc;
 }

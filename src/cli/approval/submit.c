@@ -1,349 +1,366 @@
-/* quorate submit: has an approval request applied, and then does what the
- * original command would have done. */
-#include <stdlib.h>
-#include <string.h>
-
+/* quorate submit: has an approval request applied, and reports it as the
+ * original command would have.
+ *
+ * The steps that need only the log run here, through the functions of that
+ * command.  Those that need the requester's files, keys or clusters run when
+ * the command is repeated. */
 #include "ca/apply/address.h"
-#include "ca/apply/rebase.h"
-#include "ca/apply/restore.h"
-#include "cli/approval/request.h"
-#include "cli/certs/cutoff.h"
-#include "cli/change/change.h"
-#include "cli/approval/afterwards.h"
 #include "cli/approval/asked.h"
-#include "cli/change/restoring.h"
-#include "cli/term/terminal.h"
+#include "cli/approval/submission.h"
 #include "cli/certs/lift.h"
 #include "cli/certs/revocation.h"
 #include "cli/certs/revoke_answer.h"
 #include "cli/certs/revoke_deny.h"
-#include "cli/certs/revoke_idle.h"
 #include "cli/certs/suspension.h"
 #include "cli/certs/suspension_result.h"
-#include "cli/roots/rotation.h"
 #include "cli/change/address.h"
-#include "cli/change/deliver.h"
+#include "cli/change/change.h"
+#include "cli/change/everywhere.h"
+#include "cli/change/order.h"
+#include "cli/change/restoring.h"
 #include "cli/change/shun.h"
+#include "cli/issuers/commands/issuer_end.h"
+#include "cli/issuers/custody.h"
+#include "cli/issuers/issuer_share.h"
+#include "cli/members/member_removed.h"
 #include "cli/term/output.h"
+#include "cli/term/terminal.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
 
-#define LOOK "quorate audit"
+#define WAIT_S 10
+#define APPLIED "the approval request was applied"
 
-/* Places the request after the changes that do not concern it. */
-static enum code rebase(
-    struct request *r, const struct session *s, struct err *e)
+struct report {
+	struct cli_args *a;
+	struct submission *sent;
+	json_t *asked;  /* see asked.h */
+	FILE *words;    /* NULL if the output is JSON */
+	json_t *json;   /* gets members of the output's object */
+	bool wait;      /* until every node publishes the change */
+	bool published; /* that wait has succeeded */
+	struct member_removed removed;
+};
+
+PRINTF_LIKE(2, 3) static void say(const struct report *w, const char *fmt, ...)
 {
-	struct order_part *p = &r->file.parts[0];
-	CLEANUP(buf_free) struct buf msg = {0};
-	enum code rc = pki_envelope_rebase(
-	    &msg, s->key, &p->env, ca_position_for(r->v, &p->env), e);
+	va_list ap;
 
-	return rc == E_OK ? order_part_set(p, &msg, e) : rc;
+	if (w->words == NULL)
+		return;
+	va_start(ap, fmt);
+	(void)vfprintf(w->words, fmt, ap);
+	va_end(ap);
 }
 
-/* ---- Sending ---- */
+/* ---- What follows each kind of command ---- */
 
-/* Sets w->again if an earlier `submit` had this part applied. */
-static enum code send_part(struct afterwards *w, const struct order_part *p,
-    bool logged, struct err *e)
+static bool removes_node(const struct ca_admin *c)
 {
-	struct session *s = w->s;
+	return c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed;
+}
+
+static bool is_first_of_kind(const struct ca_envelope *env, size_t i)
+{
+	for (size_t k = 0; k < i; k++)
+		if (env->commands[k].kind == env->commands[i].kind)
+			return false;
+	return true;
+}
+
+static enum code follow_issuer(struct report *w, size_t i, struct err *e)
+{
+	const struct request *r = w->sent->r;
+	json_t *row;
 	enum code rc;
 
-	w->again = logged;
-	if (logged)
-		return find_envelope(s, &p->env, &w->index, e);
-	if (ca_restore_in(&p->env) != NULL)
-		return restoring_send(
-		    s, &p->env, buf_span(&p->msg), &w->index, e);
-	/* A repeated delivery succeeds, but does not count the certificates. */
-	if (w->strict && s->change->reach.delivery != NULL && s->local == NULL)
-		w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;
-	rc = (s->change->reach.delivery != NULL ? deliver_send : session_send)(
-	    s, buf_span(&p->msg), LOOK, &w->index, e);
-	/* A repeated lift is of use only to a node that is cut off. */
-	if (rc == E_OK && s->change->outcome.replayed &&
-	    p->env.commands->kind == CA_ADMIN_LIFT_BLOCK &&
-	    output_find(s->change->reach.delivery, "outcome", "journaled") ==
-		NULL)
-		w->again = true;
-	if (rc != E_CONFLICT)
-		return rc;
-	w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;
-	return w->again ? E_OK : rc;
+	/* One that came along with another command takes over by itself. */
+	if (i > 0 ||
+	    request_envelope(r)->commands->u.add_issuer.node !=
+		CA_NODE_SHARED ||
+	    order_file_repeats(&r->file).len > 0)
+		return E_OK;
+	if ((rc = issuer_share_wait(w->sent->s, &row, e)) == E_OK)
+		say(w, "The shared issuer is ready.\n");
+	return rc;
 }
 
-static bool is_repeat(const struct afterwards *w)
+static enum code follow(struct report *w, size_t i, struct err *e)
 {
-	return w->again || w->s->change->outcome.replayed;
-}
+	const struct ca_envelope *env = request_envelope(w->sent->r);
+	const struct ca_admin *c = &env->commands[i];
+	struct session *s = w->sent->s;
 
-/* After a lift, only a node that has journaled the block enforces it. */
-static void drop_logged_rows(json_t *rows)
-{
-	for (size_t i = json_array_size(rows); i-- > 0;)
-		if (span_eq_str(json_text(json_array_get(rows, i), "outcome"),
-			"logged"))
-			(void)json_array_remove(rows, i);
-}
-
-static enum code check_not_lifted(const struct afterwards *w, struct err *e)
-{
-	const struct ca_envelope *env = request_envelope(w->r);
-
-	for (size_t i = 0; i < env->commands_n; i++) {
-		const struct ca_revoke *r = &env->commands[i].u.revoke;
-
-		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
-		    revoke_is_lifted(w->s, r)) {
-			drop_logged_rows(w->s->change->reach.delivery);
-			return err_set(e, E_CONFLICT,
-			    "the approval request was already applied (log "
-			    "index %llu), and the block has been lifted "
-			    "since: run quorate revoke again",
-			    (unsigned long long)w->index);
-		}
+	switch (c->kind) {
+	case CA_ADMIN_SET_NODE:
+		if (removes_node(c))
+			member_removed_finish(
+			    &w->removed, s, w->sent->index, w->words, w->json);
+		else
+			say(w,
+			    "Node %llu votes once it has caught up: quorate "
+			    "status\n",
+			    (unsigned long long)c->u.set_node.id);
+		return E_OK;
+	case CA_ADMIN_RESTORE:
+		if (w->words != NULL)
+			restoring_tell_gap(w->words, s, &c->u.restore);
+		say(w,
+		    "Node %llu has taken its place. A pod goes on by itself; "
+		    "on a machine, start quorated. Then check: quorate "
+		    "status\n",
+		    (unsigned long long)c->u.restore.heir.id);
+		return E_OK;
+	case CA_ADMIN_REVOKE_ISSUER:
+		if (is_first_of_kind(env, i))
+			issuer_revoked_finish(s, w->words);
+		return E_OK;
+	case CA_ADMIN_SET_CUSTODY: return custody_wait(s, e);
+	case CA_ADMIN_ADD_ISSUER: return follow_issuer(w, i, e);
+	default: return E_OK;
 	}
+}
+
+/* ---- What follows every request ---- */
+
+/* For a change that is no revocation. */
+static enum code wait_published(struct report *w, struct err *e)
+{
+	const struct order_file *f = &w->sent->r->file;
+	const struct ca_admin *last = f->parts[f->parts_n - 1].env.commands;
+	enum code rc = w->published
+			   ? E_OK
+			   : everywhere_wait(w->sent->s, w->sent->index,
+				 ca_changes_trust(last->kind) ? EVERYWHERE_ROOTS
+							      : EVERYWHERE_CRLS,
+				 WAIT_S, APPLIED, e);
+
+	w->published = rc == E_OK;
+	return rc;
+}
+
+static void tell_repeat(struct report *w, struct span name)
+{
+	const struct request *r = w->sent->r;
+	CLEANUP(buf_free) struct buf line = {0};
+
+	if (order_note_get(w->sent->s, request_envelope(r)->nonce, &line)) {
+		say(w, "To finish, run: %.*s\n", SPAN_ARG(line));
+	} else {
+		buf_printf(&line, "quorate %.*s", SPAN_ARG(name));
+		say(w,
+		    "To finish, run `%.*s` again with the same options, as the "
+		    "operator who created the request (%s).\n",
+		    SPAN_ARG(line), r->requester);
+	}
+	json_set(w->json, "repeat", json_span(buf_span(&line)));
+}
+
+/* An error leaves the request applied, and its text says so. */
+static enum code follow_all(struct report *w, struct err *e)
+{
+	const struct request *r = w->sent->r;
+	struct span repeats = order_file_repeats(&r->file);
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < request_envelope(r)->commands_n;
+	     i++)
+		rc = follow(w, i, e);
+	if (rc == E_OK && w->wait && (rc = wait_published(w, e)) == E_OK) {
+		say(w, "Every node has applied and published the change.\n");
+		json_set(w->json, "published_everywhere", json_true());
+	}
+	if (repeats.len > 0)
+		tell_repeat(w, repeats);
+	if (rc == E_OK || w->sent->strict)
+		return rc;
+	/* Scripts for 1.1.0 expect status 0 once the request is applied. */
+	(void)err_wrap(e, rc, "warning");
+	output_error(w->a->err, e->text);
 	return E_OK;
-}
-
-/* A request that is applied already can still be waited for, or get its deny
- * rule. */
-static enum code send_parts(
-    const struct cli_args *a, struct afterwards *w, struct err *e)
-{
-	const struct order_file *f = &w->r->file;
-	enum code rc = send_part(w, &f->parts[0], w->r->logged, e);
-
-	if (rc == E_OK && f->parts_n > 1 &&
-	    (rc = send_part(w, &f->parts[1], w->r->expired, e)) != E_OK)
-		return err_wrap(e, rc,
-		    "only the first part of the approval request was applied "
-		    "(see `" LOOK "`)");
-	if (rc == E_OK && w->again && !w->strict &&
-	    !cli_flag(a, "--kube-context"))
-		return err_set(e, E_CONFLICT,
-		    "%s: the approval request was already applied (log index "
-		    "%llu)",
-		    a->operands[0], (unsigned long long)w->index);
-	return rc == E_OK && is_repeat(w) ? check_not_lifted(w, e) : rc;
-}
-
-/* An entry that changes nothing would still void the requests that wait.  One
- * node could hide the change that this request is meant to undo. */
-static enum code confirm_in_effect(struct afterwards *w, struct err *e)
-{
-	json_t *head;
-
-	w->index = w->r->v->trust_index;
-	return session_confirm(w->s, &head, e);
 }
 
 /* ---- Output ---- */
 
-static enum code finish_in_json(
-    struct cli_args *a, struct afterwards *w, struct err *e)
-{
-	char *unused = NULL;
-	size_t size;
-	enum code rc;
-
-	if ((w->words = open_memstream(&unused, &size)) == NULL)
-		return err_nomem(e);
-	json_set(w->json, "orders", json_incref(w->r->acts));
-	json_set(w->json, "index", json_u64(w->index));
-	rc = afterwards_run(w, e);
-	(void)fclose(w->words);
-	free(unused);
-	if (rc != E_OK)
-		return rc;
-	return json_failed(w->json) ? err_nomem(e)
-				    : output_pack(a, e, "O", w->json);
-}
-
-static void print_applied(struct cli_args *a, const struct afterwards *w)
+static void print_outcome(const struct report *w)
 {
 	const char *what;
 	json_t *value;
 	size_t i = 0;
 
-	(void)fprintf(a->out, "The approval request was applied%s. It was to ",
-	    LOGGED_AT(a, w->index));
+	if (w->sent->in_effect) {
+		say(w, "This is already in effect, so nothing was logged.\n");
+		return;
+	}
+	if (submission_is_repeat(w->sent)) {
+		say(w, "The approval request was already applied%s.\n",
+		    LOGGED_AT(w->a, w->sent->index));
+		return;
+	}
+	say(w, "The approval request was applied%s. It was to ",
+	    LOGGED_AT(w->a, w->sent->index));
 	json_object_foreach(w->asked, what, value)
 	{
-		(void)fputs(i++ > 0 ? "; to " : "", a->out);
-		output_text(a->out, what);
+		say(w, "%s", i++ > 0 ? "; to " : "");
+		output_text(w->words, what);
 	}
-	(void)fputs(".\n", a->out);
+	say(w, ".\n");
 }
 
-static enum code finish_in_words(
-    struct cli_args *a, struct afterwards *w, struct err *e)
+static enum code finish(struct report *w, struct err *e)
 {
-	if (w->in_effect)
-		(void)fputs(
-		    "This is already in effect, so nothing was logged.\n",
-		    a->out);
-	else if (is_repeat(w))
-		(void)fprintf(a->out,
-		    "The approval request was already applied%s.\n",
-		    LOGGED_AT(a, w->index));
-	else
-		print_applied(a, w);
-	w->words = a->out;
-	return afterwards_run(w, e);
-}
+	enum code rc;
 
-static enum code finish(struct cli_args *a, struct afterwards *w, struct err *e)
-{
-	return a->form == FORM_JSON ? finish_in_json(a, w, e)
-				    : finish_in_words(a, w, e);
+	if (w->words != NULL)
+		print_outcome(w);
+	json_set(w->json, "orders", json_incref(w->sent->r->acts));
+	json_set(w->json, "index", json_u64(w->sent->index));
+	if ((rc = follow_all(w, e)) != E_OK || w->words != NULL)
+		return rc;
+	return json_failed(w->json) ? err_nomem(e)
+				    : output_pack(w->a, e, "O", w->json);
 }
 
 /* Some node has not applied the lift from the log.  If it does so during
  * --wait all, the lift ends like any other change. */
-static enum code finish_lift(
-    struct cli_args *a, struct afterwards *w, struct err *e)
+static enum code finish_lift(struct report *w, struct err *e)
 {
+	const struct submission *sent = w->sent;
 	struct err late;
 	enum code rc, waited = E_OK;
 
-	if (w->strict && w->index == 0) {
+	if (sent->strict && sent->index == 0) {
 		waited = err_set(&late, E_UNAVAILABLE,
 		    "--wait all: not every node has applied the lift from the "
 		    "log");
-	} else if (w->strict && (waited = afterwards_wait(w, &late)) == E_OK) {
-		w->s->change->reach.delivery = NULL;
-		return finish(a, w, e);
+	} else if (sent->strict &&
+		   (waited = wait_published(w, &late)) == E_OK) {
+		sent->s->change->reach.delivery = NULL;
+		return finish(w, e);
 	}
-	rc = lift_finish(a, w->s, request_envelope(w->r)->commands, w->index,
-	    json_pack("{s:O}", "orders", w->r->acts), e);
+	rc = lift_finish(w->a, sent->s, request_envelope(sent->r)->commands,
+	    sent->index, json_pack("{s:O}", "orders", sent->r->acts), e);
 	return rc == E_OK && waited != E_OK
 		   ? err_set(e, waited, "%s", late.text)
 		   : rc;
 }
 
-/* ---- The command ---- */
-
 /* A script finds the table on the first line.  On a terminal it is a detail. */
-static void print_table_first(struct cli_args *a, const struct afterwards *w)
+static void print_table_first(const struct report *w)
 {
-	if (a->form == FORM_JSON || terminal_is(a->out))
+	if (w->words == NULL || terminal_is(w->words))
 		return;
-	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
-	(void)fputc('\n', a->out);
+	output_table(w->words, w->sent->r->acts, REQUEST_COLUMNS);
+	say(w, "\n");
 }
 
-static void print_table_last(struct cli_args *a, const struct afterwards *w)
+static void print_table_last(const struct report *w)
 {
-	if (a->form == FORM_JSON || !terminal_is(a->out) ||
-	    (!cli_flag(a, "--verbose") &&
+	if (w->words == NULL || !terminal_is(w->words) ||
+	    (!cli_flag(w->a, "--verbose") &&
 		json_object_get(w->asked, ASKED_UNNAMED) == NULL))
 		return;
-	(void)fputc('\n', a->out);
-	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+	say(w, "\n");
+	output_table(w->words, w->sent->r->acts, REQUEST_COLUMNS);
 }
 
-static enum code send_request(struct afterwards *w, struct err *e)
-{
-	return w->in_effect ? confirm_in_effect(w, e)
-			    : send_parts(w->s->args, w, e);
-}
+/* ---- The command ---- */
 
 static enum code send_revocation(struct revocation *r, void *arg, struct err *e)
 {
-	struct afterwards *w = arg;
-	enum code rc = send_request(w, e);
+	struct submission *sent = arg;
+	enum code rc = submission_send(sent, e);
 
-	r->index = w->index;
-	r->again = w->again;
+	r->index = sent->index;
+	r->again = sent->again;
 	return rc;
 }
 
-static enum code submit_revocation(
-    struct cli_args *a, struct afterwards *w, struct err *e)
+static enum code submit_revocation(struct report *w, struct err *e)
 {
-	const struct ca_envelope *env = request_envelope(w->r);
-	struct revocation r = {.s = w->s,
+	const struct ca_envelope *env = request_envelope(w->sent->r);
+	struct revocation r = {.s = w->sent->s,
 	    .commands = env->commands,
 	    .n = env->commands_n,
-	    .file = a->operands[0],
-	    .orders = w->r->acts,
+	    .file = w->sent->path,
+	    .orders = w->sent->r->acts,
 	    .waits = w->wait,
-	    .lenient = !w->strict};
-	enum code rc = revocation_send(&r, send_revocation, w, e);
+	    .lenient = !w->sent->strict};
+	enum code rc = revocation_send(&r, send_revocation, w->sent, e);
 
 	if (rc != E_OK)
 		return rc;
-	print_table_first(a, w);
-	rc = revocation_finish(a, &r, e);
-	print_table_last(a, w);
+	print_table_first(w);
+	rc = revocation_finish(w->a, &r, e);
+	print_table_last(w);
 	return rc;
 }
 
-static enum code submit_other(
-    struct cli_args *a, struct afterwards *w, struct err *e)
+static enum code submit_other(struct report *w, struct err *e)
 {
-	const struct ca_admin *first = request_envelope(w->r)->commands;
+	const struct ca_admin *first = request_envelope(w->sent->r)->commands;
+	struct session *s = w->sent->s;
 	bool lifts = first->kind == CA_ADMIN_LIFT_BLOCK;
 	enum code rc;
 
-	afterwards_prepare(w);
-	if ((rc = send_request(w, e)) != E_OK)
+	if (removes_node(first))
+		member_removed_begin(&w->removed, s, first->u.set_node.id);
+	if ((rc = submission_send(w->sent, e)) != E_OK)
 		return rc;
-	print_table_first(a, w);
-	if (lifts && !lift_is_everywhere(w->s)) {
-		rc = finish_lift(a, w, e);
+	print_table_first(w);
+	if (lifts && !lift_is_everywhere(s)) {
+		rc = finish_lift(w, e);
 	} else {
-		if (lifts && a->form != FORM_JSON)
-			(void)revoke_answer_held(
-			    a->out, w->s, &first->u.revoke);
-		rc = finish(a, w, e);
+		if (lifts && w->words != NULL)
+			(void)revoke_answer_held(w->words, s, &first->u.revoke);
+		rc = finish(w, e);
 	}
-	print_table_last(a, w);
+	print_table_last(w);
 	return rc;
 }
 
-static enum code submit(struct cli_args *a, struct session *s,
-    const struct request *r, struct err *e)
+static enum code submit(
+    struct cli_args *a, struct submission *sent, struct err *e)
 {
-	struct afterwards w = {.s = s,
-	    .r = r,
-	    .json = json_object(),
-	    .asked = asked_of(r),
-	    .in_effect = request_signatures(r) >= request_wanted(r) &&
-			 request_is_in_effect(r, s),
-	    .strict = cli_value(a, "--wait") != NULL,
-	    .wait = cli_value(a, "--wait") != NULL ||
+	const struct request *r = sent->r;
+	json_auto_t *json = json_object(), *asked = asked_of(r);
+	struct report w = {.a = a,
+	    .sent = sent,
+	    .asked = asked,
+	    .words = output_words(a),
+	    .json = json,
+	    .wait = sent->strict ||
 		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
-	enum code rc = request_envelope(r)->commands->kind == CA_ADMIN_REVOKE
-			   ? submit_revocation(a, &w, e)
-			   : submit_other(a, &w, e);
 
-	json_decref(w.json);
-	json_decref(w.asked);
-	return rc;
+	sent->in_effect = submission_changes_nothing(sent);
+	return request_envelope(r)->commands->kind == CA_ADMIN_REVOKE
+		   ? submit_revocation(&w, e)
+		   : submit_other(&w, e);
 }
 
-static enum code submit_suspension(struct cli_args *a, struct session *s,
-    const struct request *r, struct err *e)
+static enum code submit_suspension(
+    struct cli_args *a, struct submission *w, struct err *e)
 {
-	struct afterwards w = {
-	    .s = s, .r = r, .strict = cli_value(a, "--wait") != NULL};
 	struct suspension_sent sent = {
-	    .command = request_envelope(r)->commands, .orders = r->acts};
+	    .command = request_envelope(w->r)->commands, .orders = w->r->acts};
 
-	sent.rc = send_parts(a, &w, e);
-	sent.index = w.index;
-	return suspension_finish(a, s, &sent, e);
+	sent.rc = submission_send(w, e);
+	sent.index = w->index;
+	return suspension_finish(a, w->s, &sent, e);
 }
 
 static enum code dispatch(
     struct cli_args *a, struct session *s, struct request *r, struct err *e)
 {
 	const struct order_part *p = &r->file.parts[0];
-	struct checks k = request_checks(r, ROTATION_WAIT_S);
+	bool waits = cli_value(a, "--wait") != NULL;
+	/* A request that is applied already can still be waited for, or get
+	 * its deny rule. */
+	struct submission w = {.s = s,
+	    .r = r,
+	    .path = a->operands[0],
+	    .strict = waits,
+	    .may_repeat = waits || cli_flag(a, "--kube-context")};
 	enum code rc;
 
 	if (request_is_recovery(r))
@@ -357,35 +374,17 @@ static enum code dispatch(
 	if ((rc = revoke_deny_usage(
 		 s, p->env.commands, p->env.commands_n, e)) != E_OK)
 		return rc;
-	/* After a check that timed out, the outcome is not in doubt. */
-	if (!r->logged && (rc = request_check(r, s, &k, e)) != E_OK)
-		return err_wrap(e, rc == E_TIMEOUT ? E_UNAVAILABLE : rc,
-		    err_is(e, ERR_OFFERS_FORCE)
-			? "not submitted, because the request was written "
-			  "without --force"
-			: "not submitted");
-	if (!r->logged && k.refusal.code == E_OK &&
-	    ca_changes_trust(k.commands->kind))
-		cutoff_tell_order(a->err, s,
-		    &(struct cutoff_order){k.commands, k.n, k.decided_on},
-		    CUTOFF_IF_ANY);
-	/* A node without a quorum may not know a signer whom the others count.
-	 */
-	if (!r->logged &&
-	    (s->local == NULL || request_signatures(r) >= request_wanted(r)) &&
-	    (rc = request_strip(r, e)) != E_OK)
-		return rc;
-	if (r->behind && (rc = rebase(r, s, e)) != E_OK)
+	if ((rc = submission_prepare(&w, e)) != E_OK)
 		return rc;
 	/* That is in no log, and each node is told. */
 	if (p->env.commands[0].kind == CA_ADMIN_SHUN)
 		return shun_submit(a, s, &p->env, buf_span(&p->msg), e);
 	if (p->env.commands_n == 1 && suspension_is(p->env.commands))
-		return submit_suspension(a, s, r, e);
+		return submit_suspension(a, &w, e);
 	if (ca_address_in(&p->env) != NULL && !r->logged)
 		return address_submit(
 		    a, s, &p->env, buf_span(&p->msg), r->acts, e);
-	return submit(a, s, r, e);
+	return submit(a, &w, e);
 }
 
 static enum code run(struct cli_args *a, struct err *e)

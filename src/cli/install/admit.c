@@ -8,6 +8,7 @@
 
 #include "base/fs.h"
 #include "cli/approval/against_file.h"
+#include "cli/approval/submission.h"
 #include "cli/change/change.h"
 #include "cli/change/signers.h"
 #include "cli/admission/approve.h"
@@ -129,11 +130,9 @@ static void ask_signers(struct admission *m, const struct request *r)
 	m->in->halted = true;
 }
 
-static enum code submit(struct admission *m, struct err *e)
+static enum code submit(struct admission *m, struct request *r, struct err *e)
 {
-	struct cli_args args = {
-	    .command = cli_submit, .operands = {m->path}, .operands_n = 1};
-	CLEANUP(buf_free) struct buf unused = {0};
+	struct submission w = {.s = m->in->s, .r = r, .path = m->path};
 	enum code rc;
 
 	if (!install_do(
@@ -141,7 +140,10 @@ static enum code submit(struct admission *m, struct err *e)
 		m->in->halted = true;
 		return E_OK;
 	}
-	rc = install_call(m->in, &args, &unused, e);
+	if ((rc = submission_prepare(&w, e)) != E_OK)
+		return rc;
+	w.in_effect = submission_changes_nothing(&w);
+	rc = submission_send(&w, e);
 	if (rc == E_OK)
 		rc = drop_request(m, e);
 	return rc == E_OK ? compare(m, e) : rc;
@@ -159,7 +161,7 @@ static enum code take_request(struct admission *m, struct err *e)
 	} else if (rc == E_OK && request_signatures(&r) < request_wanted(&r)) {
 		ask_signers(m, &r);
 	} else if (rc == E_OK) {
-		rc = submit(m, e);
+		rc = submit(m, &r, e);
 	}
 	return rc;
 }

@@ -87,9 +87,6 @@ enum code site_is_settled(
 enum code site_read_mesh(struct site *s, struct err *e) MUST_CHECK;
 /* Does an istiod or a proxy there get certificates from another CA? */
 bool site_has_old_ca(const struct site *s);
-/* Runs another command as the same operator.  Its output goes to `out`. */
-enum code install_call(struct install *in, struct cli_args *args,
-    struct buf *out, struct err *e) MUST_CHECK;
 
 /* ---- The steps, in their order ---- */
 

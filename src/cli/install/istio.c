@@ -7,6 +7,7 @@
 #include "cli/kube/yaml_json.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
+#include "cli/mesh/doctor/doctor.h"
 
 #define CLASS_DEFAULTS "--selector=gateway.istio.io/defaults-for-class"
 
@@ -176,24 +177,18 @@ enum code step_enforce(struct install *in, struct err *e)
 static enum code examine(
     struct install *in, const struct site *s, struct err *e)
 {
-	struct cli_args args = {.command = cli_doctor};
-	CLEANUP(buf_free) struct buf unused = {0};
-	enum code rc = cli_add(&args, "--kube-context", s->n->context, e);
+	int verdict;
+	enum code rc = doctor_examine(in->a, s->n->context, &verdict, e);
 
-	if (rc == E_OK)
-		rc = cli_add(&args, "--assume-version",
-		    cli_value(in->a, "--assume-version"), e);
-	if (rc == E_OK)
-		rc = install_call(in, &args, &unused, e);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "quorate doctor");
-	if (args.exit == EXIT_DONE) {
+	if (verdict == EXIT_DONE) {
 		install_say(
 		    in, STEP_DONE, "doctor finds no problem in %s", s->n->name);
 		return E_OK;
 	}
 	install_say(in, STEP_ASK,
-	    args.exit == EXIT_PROBLEMS
+	    verdict == EXIT_PROBLEMS
 		? "solve the problems that doctor finds in %s"
 		: "see what doctor cannot judge in %s",
 	    s->n->name);

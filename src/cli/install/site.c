@@ -143,26 +143,3 @@ bool site_has_old_ca(const struct site *s)
 	return s->has_mesh && (any_asks_elsewhere(s->mesh.istiods) ||
 				  any_asks_elsewhere(s->mesh.workloads));
 }
-
-enum code install_call(
-    struct install *in, struct cli_args *args, struct buf *out, struct err *e)
-{
-	char *text = NULL;
-	size_t len = 0;
-	enum code rc = cli_add(args, "--identity", in->dir, e);
-
-	if (rc != E_OK || (rc = cli_add(args, "--server",
-			       cli_value(in->a, "--server"), e)) != E_OK)
-		return rc;
-	if ((args->out = open_memstream(&text, &len)) == NULL)
-		return err_nomem(e);
-	args->err = in->a->err;
-	if ((rc = change_open(args, in->a->change->steps, e)) == E_OK)
-		rc = args->command->run(args, e);
-	session_close(args->session);
-	change_close(args);
-	if ((fclose(args->out) != 0 || !buf_add(out, text, len)) && rc == E_OK)
-		rc = err_nomem(e);
-	free(text);
-	return rc;
-}

@@ -79,7 +79,7 @@ enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
 		.ns = value_or(a, "--kube-namespace", "quorate-system")},
 	    .release = value_or(a, "--kube-release", "quorate")};
 	rc = kubectl_get(&k->kubectl, "configmap", k->release, &map, e);
-	if (rc == E_NOTFOUND && strstr(e->text, "configmap") != NULL)
+	if (rc == E_NOTFOUND && !err_is(e, ERR_NO_PROGRAM))
 		err_wrap(e, rc, "install the Helm chart first");
 	if (rc != E_OK)
 		return rc;

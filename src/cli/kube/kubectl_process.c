@@ -196,7 +196,7 @@ static enum code outcome(struct kubectl_process *p, int status, struct err *e)
 		return E_OK;
 	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == NO_PROGRAM)
-		return err_set(e, E_NOTFOUND,
+		return err_set_kind(e, E_NOTFOUND, ERR_NO_PROGRAM,
 		    "%s is not installed or not in PATH; this command "
 		    "needs it to reach the cluster",
 		    p->program);

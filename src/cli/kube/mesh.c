@@ -97,12 +97,17 @@ json_t *mesh_image_version(const char *image)
 	return version_text(image_version(image));
 }
 
-unsigned mesh_version(const json_t *row)
+unsigned mesh_version_of(const char *text)
 {
-	unsigned v = parse_version(output_string(row, "istio_version"));
+	unsigned v = parse_version(text);
 
 	/* Others are a vendor's tags, or the placeholder in Istio's source. */
 	return v >= MESH_VERSION(1, 1, 0) && v < MESH_VERSION(2, 0, 0) ? v : 0;
+}
+
+unsigned mesh_version(const json_t *row)
+{
+	return mesh_version_of(output_string(row, "istio_version"));
 }
 
 /* ---- Deployments and DaemonSets ---- */

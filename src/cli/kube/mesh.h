@@ -75,6 +75,7 @@ json_t *mesh_get(struct mesh *m, const char *what, const char *const *words);
 	((major)*1000000U + (minor)*1000U + (patch))
 /* The istio_version of a row as MESH_VERSION; 0: it is not known. */
 unsigned mesh_version(const json_t *row);
+unsigned mesh_version_of(const char *text);
 /* A variable of a row's env; "". */
 const char *mesh_env(const json_t *row, const char *name);
 /* The same as a switch, which Istio reads with Go's strconv.ParseBool. */

@@ -75,25 +75,11 @@ static enum code node_from(struct ca_node *n, const json_t *row, struct err *e)
 	return E_OK;
 }
 
-static enum code print_removed(struct cli_args *a,
-    const struct member_removed *m, uint64_t index, struct err *e)
-{
-	json_t *o;
-
-	if (a->form != FORM_JSON) {
-		member_removed_print(a->out, a->session, m, index);
-		return E_OK;
-	}
-	o = json_object();
-	member_removed_json(o, m);
-	json_set(o, "index", json_u64(index));
-	return output_pack(a, e, "o", o);
-}
-
 static enum code run_remove(struct cli_args *a, struct err *e)
 {
 	struct session *s;
 	json_t *view, *row;
+	json_auto_t *o = json_object();
 	struct member_removed gone;
 	uint64_t id, index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
@@ -109,8 +95,9 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	    (rc = session_submit(s, s->change->commands, 1, LOOK, &index, e)) !=
 		E_OK)
 		return rc;
-	member_removed_wait(&gone, s);
-	return print_removed(a, &gone, index, e);
+	member_removed_finish(&gone, s, index, output_words(a), o);
+	json_set(o, "index", json_u64(index));
+	return a->form == FORM_JSON ? output_pack(a, e, "O", o) : E_OK;
 }
 
 /* ---- transfer ---- */

@@ -97,13 +97,7 @@ void member_removed_begin(
 	signs_until(s, v->policy.offline_window_s, id, m->until);
 }
 
-void member_removed_wait(struct member_removed *m, struct session *s)
-{
-	wait_left(s, m);
-	issuer_share_tell_removed(output_later(s->err), s, m->id);
-}
-
-void member_removed_json(json_t *o, const struct member_removed *m)
+static void add_members(json_t *o, const struct member_removed *m)
 {
 	json_set(o, "id", json_u64(m->id));
 	json_set(o, "removed", json_true());
@@ -112,7 +106,7 @@ void member_removed_json(json_t *o, const struct member_removed *m)
 	    m->until[0] != '\0' ? json_span(span_str(m->until)) : json_null());
 }
 
-void member_removed_print(
+static void print(
     FILE *f, struct session *s, const struct member_removed *m, uint64_t index)
 {
 	char until[MINUTE_SIZE];
@@ -146,4 +140,15 @@ void member_removed_print(
 		    "--dry-run\n",
 		    m->complete ? "" : " or that directory is lost", m->cluster,
 		    (unsigned long long)m->id);
+}
+
+void member_removed_finish(struct member_removed *m, struct session *s,
+    uint64_t index, FILE *words, json_t *object)
+{
+	wait_left(s, m);
+	issuer_share_tell_removed(output_later(s->err), s, m->id);
+	if (words != NULL)
+		print(words, s, m, index);
+	else
+		add_members(object, m);
 }

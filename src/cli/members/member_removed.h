@@ -16,12 +16,9 @@ struct member_removed {
 /* Call it before the removal, while the nodes still know its window. */
 void member_removed_begin(
     struct member_removed *m, struct session *s, uint64_t id);
-/* Waits until it no longer votes, and warns if it had a shared issuer's key. */
-void member_removed_wait(struct member_removed *m, struct session *s);
-
-/* index: of the removal. */
-void member_removed_print(
-    FILE *f, struct session *s, const struct member_removed *m, uint64_t index);
-void member_removed_json(json_t *o, const struct member_removed *m);
+/* After the removal at that log index: waits until the node no longer votes,
+ * and reports that in words, or else in members of the object. */
+void member_removed_finish(struct member_removed *m, struct session *s,
+    uint64_t index, FILE *words, json_t *object);
 
 #endif

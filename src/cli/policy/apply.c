@@ -63,7 +63,7 @@ static enum code check_profiles(const struct cli_args *a,
 		if (p->commands[i].kind == CA_ADMIN_SET_PROFILE &&
 		    !p->commands[i].u.set_profile.removed)
 			rc = profile_check_chain(
-			    a, v, &p->commands[i].u.set_profile, e);
+			    a->err, v, &p->commands[i].u.set_profile, e);
 	return rc;
 }
 

@@ -311,7 +311,7 @@ static enum code submit(struct cli_args *a, struct err *e)
 	return rc;
 }
 
-void profile_warn(const struct cli_args *a, const struct ca_profile *p)
+void profile_warn(FILE *err, const struct ca_profile *p)
 {
 	struct istiod_names names;
 
@@ -319,13 +319,13 @@ void profile_warn(const struct cli_args *a, const struct ca_profile *p)
 		return;
 	istiod_names_of(&names, p);
 	if (names.dns_n == 0 && names.id.ns.len > 0)
-		fprintf(a->err,
+		fprintf(err,
 		    "Warning: this profile allows none of istiod's names, so "
 		    "nodes cannot renew the Secret istiod-tls. Add "
 		    "istiod.%.*s.svc to --dns.\n",
 		    SPAN_ARG(names.id.ns));
 	else if (names.missing[0] != '\0')
-		fprintf(a->err,
+		fprintf(err,
 		    "Warning: the Secret istiod-tls will lack %s, so proxies "
 		    "will reject that revision of istiod. Add the name to "
 		    "--dns.\n",
@@ -347,7 +347,7 @@ static enum code run_set(struct cli_args *a, struct err *e)
 		    "for Istio workloads, --account and --dns");
 	/* The shared checks pass a profile that stays as it is. */
 	if (rc != E_OK || (rc = session_seen(a->session, &v, e)) != E_OK ||
-	    (rc = profile_check_chain(a, v, p, e)) != E_OK)
+	    (rc = profile_check_chain(a->err, v, p, e)) != E_OK)
 		return rc;
 	return submit(a, e);
 }

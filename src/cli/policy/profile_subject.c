@@ -41,7 +41,7 @@ enum code profile_take_subject(const struct cli_args *a, const char *option,
 	return E_OK;
 }
 
-enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
+enum code profile_check_chain(FILE *err, const struct ca_view *v,
     const struct ca_profile *p, struct err *e)
 {
 	const struct ca_issuer *shared =
@@ -53,11 +53,11 @@ enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
 	pki_fit_path_of(&path, v, true);
 	rc = pki_fit_profile(&path, v->trust_domain, p, &warnings, e);
 	if (rc == E_OK)
-		output_warnings(a->err, buf_span(&warnings));
+		output_warnings(err, buf_span(&warnings));
 	/* What the log refuses anyway, it refuses with a better reason. */
 	if (rc != E_OK || shared == NULL || !ca_profile_is_long(p) ||
 	    p->identities_n > 0 || p->usages == CA_USAGE_CA)
 		return rc;
-	shared_cert_warn(a->err, v, NULL);
-	return shared_cert_fits(a->err, v, shared->cert, p, e);
+	shared_cert_warn(err, v, NULL);
+	return shared_cert_fits(err, v, shared->cert, p, e);
 }

@@ -12,7 +12,7 @@ enum code profile_take_subject(const struct cli_args *a, const char *option,
 
 /* E_DENIED if the chain could never verify one of the profile's names or
  * usages.  Prints a warning for what it verifies only in part. */
-enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
+enum code profile_check_chain(FILE *err, const struct ca_view *v,
     const struct ca_profile *p, struct err *e) MUST_CHECK;
 
 #endif

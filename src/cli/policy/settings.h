@@ -15,7 +15,7 @@ void cluster_warn(FILE *f, const struct ca_cluster *c);
 enum code profile_options(
     const struct cli_args *a, struct ca_profile *p, struct err *e) MUST_CHECK;
 /* Warns if the profile is istiod's and lacks a name that istiod needs. */
-void profile_warn(const struct cli_args *a, const struct ca_profile *p);
+void profile_warn(FILE *err, const struct ca_profile *p);
 /* What the client with that certificate is known by. */
 enum code profile_cert_check(
     const char *path, uint8_t check[SHA256_LEN], struct err *e) MUST_CHECK;

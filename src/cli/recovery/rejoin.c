@@ -271,17 +271,15 @@ static enum code make_room(struct rejoining *w, struct err *e)
 static enum code invite(struct rejoining *w, struct join_request *r,
     uint64_t *approved, struct err *e)
 {
-	struct cli_args as_approve = *w->a;
 	enum code rc;
 
 	if (!w->volume.in_cluster)
 		return invite_here(w->s, w->dir, w->aside,
 		    output_number(w->facts, "node"), r, e);
-	as_approve.operands[0] = w->cluster;
 	w->volume.restarts =
 	    true; /* also if the operator stopped the old one */
 	rc = volume_close(&w->volume, E_OK, e);
-	return rc == E_OK ? invite_node(&as_approve, w->s, r, approved, e) : rc;
+	return rc == E_OK ? invite_node(w->s, w->cluster, r, approved, e) : rc;
 }
 
 static enum code admit(struct rejoining *w, struct err *e)

@@ -371,3 +371,8 @@ const char *output_logged_at(
 		    out, 40, " (log index %llu)", (unsigned long long)index);
 	return out;
 }
+
+FILE *output_words(const struct cli_args *a)
+{
+	return a->form == FORM_JSON ? NULL : a->out;
+}

@@ -148,11 +148,19 @@ static void print_ended(
 		fprintf(a->out, "all %zu of its CA certificates",
 		    json_array_size(rows));
 	fprintf(a->out, ") is %s%s.\n", state, LOGGED_AT(a, index));
-	fputs(strcmp(state, "retired") == 0
-		  ? "It issues nothing more, and what it has issued stays "
-		    "valid.\n"
-		  : ISSUER_REVOKED_NEXT,
-	    a->out);
+	if (strcmp(state, "retired") == 0)
+		fputs("It issues nothing more, and what it has issued stays "
+		      "valid.\n",
+		    a->out);
+}
+
+void issuer_revoked_finish(struct session *s, FILE *words)
+{
+	if (words != NULL)
+		fputs("Next: quorate status says which pods to restart, and "
+		      "when.\n",
+		    words);
+	unlisted_warn_absent(s);
 }
 
 static enum code end_all(struct cli_args *a, struct session *s,
@@ -187,7 +195,7 @@ static enum code end_all(struct cli_args *a, struct session *s,
 	if (rc == E_OK && a->form != FORM_JSON)
 		print_ended(a, rows, state, index);
 	if (rc == E_OK && !retire)
-		unlisted_warn_absent(s);
+		issuer_revoked_finish(s, output_words(a));
 	buf_free(&last[0]);
 	buf_free(&last[1]);
 	if (rc != E_OK || a->form != FORM_JSON)

@@ -4,10 +4,10 @@
 
 #include "cli/session/session.h"
 
-#define ISSUER_REVOKED_NEXT                                                    \
-	"Next: quorate status says which pods to restart, and when.\n"
-
 cli_run issuer_retire_run, issuer_revoke_run;
+
+/* What follows the revocation of issuers.  words may be NULL. */
+void issuer_revoked_finish(struct session *s, FILE *words);
 
 /* Reads ISSUER_NODE_OPTION, if it is given. */
 enum code issuer_take_node(

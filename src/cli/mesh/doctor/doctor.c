@@ -1,28 +1,46 @@
 /* quorate doctor: reports where the proxies of a cluster get their
  * certificates, whether they enforce revocation, and how to fix what is wrong.
  */
+#include "cli/mesh/doctor/doctor.h"
+
 #include "cli/mesh/doctor/rules.h"
 #include "cli/term/output.h"
 
-static enum code read_options(
-    struct cli_args *a, struct facts *f, struct err *e)
+static enum code examine(struct facts *f, struct findings *r,
+    struct cli_args *a, const char *context, struct err *e)
 {
-	const char *version = cli_value(a, "--assume-version"), *context;
-	enum code rc = cli_need(a, "--kube-context", &context, e);
-	json_auto_t *row = NULL;
+	const char *version = cli_value(a, "--assume-version");
+	enum code rc;
 
-	if (rc == E_OK)
-		rc = cli_form(a, false, e);
-	if (rc != E_OK || version == NULL)
-		return rc;
-	row = json_pack("{s:s}", "istio_version", version);
-	f->assumed_version = mesh_version(row);
-	if (f->assumed_version == 0)
+	if (version != NULL &&
+	    (f->assumed_version = mesh_version_of(version)) == 0)
 		return cli_usage(e,
 		    "--assume-version %s: expected a version of Istio, such "
 		    "as 1.31",
 		    version);
-	return E_OK;
+	rc = facts_read(f, a, context, e);
+	return rc == E_OK ? rules_apply(r, f, e) : rc;
+}
+
+static int verdict_of(const struct findings *r)
+{
+	if (findings_count(r, SEVERITY_PROBLEM) > 0)
+		return EXIT_PROBLEMS;
+	return findings_count(r, SEVERITY_UNKNOWN) > 0 ? EXIT_UNKNOWN
+						       : EXIT_DONE;
+}
+
+enum code doctor_examine(
+    struct cli_args *a, const char *context, int *verdict, struct err *e)
+{
+	CLEANUP(facts_free) struct facts f = {0};
+	CLEANUP(findings_free) struct findings r = {0};
+	enum code rc;
+
+	findings_init(&r);
+	rc = examine(&f, &r, a, context, e);
+	*verdict = rc == E_OK ? verdict_of(&r) : EXIT_UNKNOWN;
+	return rc;
 }
 
 static enum code print_report(struct cli_args *a, const struct facts *f,
@@ -31,9 +49,7 @@ static enum code print_report(struct cli_args *a, const struct facts *f,
 	bool complete = findings_count(r, SEVERITY_UNKNOWN) == 0;
 	size_t problems = findings_count(r, SEVERITY_PROBLEM);
 
-	a->exit = problems > 0 ? EXIT_PROBLEMS
-		  : complete   ? EXIT_DONE
-			       : EXIT_UNKNOWN;
+	a->exit = verdict_of(r);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:I, s:b, s:O, s:O, s:O}",
 		    "context", f->mesh.kubectl.context, "problems",
@@ -46,20 +62,17 @@ static enum code print_report(struct cli_args *a, const struct facts *f,
 
 static enum code run(struct cli_args *a, struct err *e)
 {
-	struct facts f = {0};
-	struct findings r;
-	enum code rc = read_options(a, &f, e);
+	CLEANUP(facts_free) struct facts f = {0};
+	CLEANUP(findings_free) struct findings r = {0};
+	const char *context;
+	enum code rc = cli_need(a, "--kube-context", &context, e);
 
 	findings_init(&r);
 	if (rc == E_OK)
-		rc = facts_read(&f, a, e);
+		rc = cli_form(a, false, e);
 	if (rc == E_OK)
-		rc = rules_apply(&r, &f, e);
-	if (rc == E_OK)
-		rc = print_report(a, &f, &r, e);
-	findings_free(&r);
-	facts_free(&f);
-	return rc;
+		rc = examine(&f, &r, a, context, e);
+	return rc == E_OK ? print_report(a, &f, &r, e) : rc;
 }
 
 const struct cli_command cli_doctor[] = {

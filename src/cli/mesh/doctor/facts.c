@@ -19,7 +19,8 @@
 static void read_chart(struct facts *f, const struct cli_args *a)
 {
 	struct err e = {0};
-	enum code rc = kube_node_open(&f->node, a, &e);
+	enum code rc =
+	    kube_node_open_in(&f->node, a, f->mesh.kubectl.context, &e);
 
 	f->has_chart = rc == E_OK;
 	if (f->has_chart &&
@@ -69,8 +70,9 @@ static void read_ca(struct facts *f, struct cli_args *a)
 {
 	const struct ca_view *v = NULL;
 	struct err e = {0};
-	struct session *s;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, &e);
+	struct session *s = a->session;
+	enum code rc =
+	    s != NULL ? E_OK : session_open(&s, a, SESSION_OPERATOR, &e);
 
 	if (rc == E_OK)
 		rc = fetch(s, "/v1/bundle?format=pem", &f->roots, &e);
@@ -421,11 +423,12 @@ static void read_federating(struct facts *f)
 	    parse_items);
 }
 
-enum code facts_read(struct facts *f, struct cli_args *a, struct err *e)
+enum code facts_read(
+    struct facts *f, struct cli_args *a, const char *context, struct err *e)
 {
 	const char *ns = cli_value(a, "--istio-namespace");
-	enum code rc = mesh_read(&f->mesh, cli_value(a, "--kube-context"),
-	    ns != NULL ? ns : ISTIO_NS, e);
+	enum code rc =
+	    mesh_read(&f->mesh, context, ns != NULL ? ns : ISTIO_NS, e);
 
 	if (rc != E_OK)
 		return rc;

@@ -61,9 +61,10 @@ struct facts {
 bool facts_may_federate(const struct facts *f, const char *ns);
 
 /* Only reads.  It fails if Istio's Deployments cannot be listed, because then
- * the context or the log-in is probably wrong.  Free f after an error too. */
-enum code facts_read(
-    struct facts *f, struct cli_args *a, struct err *e) MUST_CHECK;
+ * the context or the log-in is probably wrong.  Free f after an error too.
+ * It opens the command's session, unless that is open. */
+enum code facts_read(struct facts *f, struct cli_args *a, const char *context,
+    struct err *e) MUST_CHECK;
 void facts_free(struct facts *f);
 
 /* Parses what kubectl prints of the ConfigMaps, one a line:
