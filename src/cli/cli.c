@@ -239,20 +239,17 @@ static void tell_unknown_operand(const struct cli_args *a)
 {
 	const struct ca_view *v;
 	struct err why;
-	json_t *view;
 
 	if (a->command->names == NULL || a->operands_n == 0 ||
 	    a->session->trust == NULL ||
-	    ca_replay_view(a->session->trust, &v, NULL) != E_OK ||
-	    (view = json_view(v)) == NULL)
+	    ca_replay_view(a->session->trust, &v, NULL) != E_OK)
 		return;
-	if (view_check_name(view, a->command->names, a->operands[0], &why) ==
+	if (view_check_name(v, a->command->names, a->operands[0], &why) ==
 	    E_NOTFOUND) {
 		err_wrap(&why, E_NOTFOUND,
 		    "as far as this operator directory knows");
 		output_error(a->err, why.text);
 	}
-	json_decref(view);
 }
 
 #define RETRIES 10

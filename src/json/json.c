@@ -24,6 +24,19 @@ bool json_failed(const json_t *o)
 	return o == NULL || json_object_get(o, BROKEN) != NULL;
 }
 
+bool json_has(const json_t *set, const char *name)
+{
+	return json_object_get(set, name) != NULL;
+}
+
+enum code json_add_row(json_t *rows, json_t *row, struct err *e)
+{
+	bool failed = json_failed(row);
+
+	return json_array_append_new(rows, row) != 0 || failed ? err_nomem(e)
+							       : E_OK;
+}
+
 json_t *json_hex(const uint8_t *p, size_t len)
 {
 	char *text = malloc(2 * len + 1);

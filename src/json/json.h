@@ -13,6 +13,10 @@
 
 void json_set(json_t *o, const char *name, json_t *value); /* takes value */
 bool json_failed(const json_t *o); /* a set failed, or it is NULL */
+/* Appends the row, and takes it.  E_NOMEM, also if a set of the row failed. */
+enum code json_add_row(json_t *rows, json_t *row, struct err *e) MUST_CHECK;
+/* For an object that serves as a set of names.  It may be NULL. */
+bool json_has(const json_t *set, const char *name);
 json_t *json_span(struct span s);  /* text; bytes that are not UTF-8: hex */
 json_t *json_hex(const uint8_t *p, size_t len);
 json_t *json_base64(struct span s);
@@ -41,6 +45,13 @@ const char *outcome_name(enum ca_outcome o);
 
 /* The small state; NULL or json_failed if memory is short. */
 json_t *json_view(const struct ca_view *v);
+/* Its parts. */
+json_t *json_policy(const struct ca_policy *p);
+json_t *json_cluster(const struct ca_cluster *c);
+json_t *json_issuer(const struct ca_issuer *i);
+json_t *json_operator(const struct ca_operator *p);
+json_t *json_profile(const struct ca_profile *p);
+json_t *json_trust_bundle(const struct ca_bundle *b);
 /* {url, profile, id, cas, fetched_by}; null if b is not polled. */
 json_t *json_endpoint(const struct ca_bundle *b);
 

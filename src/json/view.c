@@ -13,7 +13,7 @@ static json_t *key_json(const struct ca_token_key *k)
 	return o;
 }
 
-static json_t *cluster_json(const struct ca_cluster *c)
+json_t *json_cluster(const struct ca_cluster *c)
 {
 	json_t *o = json_object(), *keys = json_array();
 
@@ -69,7 +69,7 @@ const char *issuer_state_name(enum ca_issuer_state s)
 	return "unknown";
 }
 
-static json_t *issuer_json(const struct ca_issuer *i)
+json_t *json_issuer(const struct ca_issuer *i)
 {
 	json_t *o = json_object();
 
@@ -92,7 +92,7 @@ static json_t *issuer_json(const struct ca_issuer *i)
 	return o;
 }
 
-static json_t *operator_json(const struct ca_operator *p)
+json_t *json_operator(const struct ca_operator *p)
 {
 	static const struct {
 		uint32_t bit;
@@ -126,7 +126,7 @@ static json_t *setting_json(
 	}
 }
 
-static json_t *policy_json(const struct ca_policy *p)
+json_t *json_policy(const struct ca_policy *p)
 {
 	const struct policy_setting *all[POLICY_SETTINGS];
 	json_t *o = json_object();
@@ -190,7 +190,7 @@ json_t *json_endpoint(const struct ca_bundle *b)
 	return o;
 }
 
-static json_t *bundle_json_of(const struct ca_bundle *b)
+json_t *json_trust_bundle(const struct ca_bundle *b)
 {
 	static const char *const of[] = {
 	    [CA_BUNDLE_OTHERS] = "others",
@@ -229,7 +229,7 @@ static json_t *client_json(const struct ca_client *c)
 	return o;
 }
 
-static json_t *profile_json(const struct ca_profile *p)
+json_t *json_profile(const struct ca_profile *p)
 {
 	json_t *o = json_object();
 
@@ -268,13 +268,13 @@ json_t *json_view(const struct ca_view *v)
 	json_set(o, "upstream", upstream_json(&v->upstream));
 	json_set(o, "genesis", json_base64(v->genesis_raw));
 	json_set(o, "genesis_time", json_time_ms(v->genesis_ms));
-	json_set(o, "policy", policy_json(&v->policy));
-	LIST(o, v, clusters, cluster_json);
+	json_set(o, "policy", json_policy(&v->policy));
+	LIST(o, v, clusters, json_cluster);
 	LIST(o, v, nodes, node_json);
-	LIST(o, v, issuers, issuer_json);
-	LIST(o, v, operators, operator_json);
+	LIST(o, v, issuers, json_issuer);
+	LIST(o, v, operators, json_operator);
 	LIST(o, v, crls, crl_json);
-	LIST(o, v, bundles, bundle_json_of);
-	LIST(o, v, profiles, profile_json);
+	LIST(o, v, bundles, json_trust_bundle);
+	LIST(o, v, profiles, json_profile);
 	return o;
 }

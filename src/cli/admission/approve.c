@@ -18,21 +18,11 @@
 #include "cli/session/view.h"
 #include "pki/issuer_keys.h"
 #include "pki/fit.h"
+#include "cli/answers/pending_join.h"
 
 #define LOOK "quorate issuer list"
 
 /* ---- Who waits ---- */
-
-static void add_new(json_t *all, json_t *rows)
-{
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(
-	    rows, i, row) if (output_find(all, "mesh_key",
-				  output_string(row, "mesh_key")) == NULL)
-	    json_array_append(all, row);
-}
 
 enum code approve_pending(struct session *s, json_t **out, struct err *e)
 {
@@ -47,7 +37,7 @@ enum code approve_pending(struct session *s, json_t **out, struct err *e)
 		rc = client_get_json_at(s->client, i, "/v1/join", &o, e);
 		if (rc == E_OK) {
 			heard++;
-			add_new(*out, json_object_get(o, "pending"));
+			pending_join_merge(*out, o);
 		}
 	}
 	return heard == 0 ? rc : E_OK;
@@ -57,7 +47,7 @@ enum code approve_pending(struct session *s, json_t **out, struct err *e)
 
 /* ---- Choosing one ---- */
 
-static enum code read_row(struct session *s, const json_t *row,
+static enum code read_row(struct session *s, const struct pending_join *row,
     const char *cluster, struct join_request *out, struct err *e)
 {
 	uint8_t token[SHA256_LEN], mac[SHA256_LEN], secret[JOIN_SECRET_LEN];
@@ -65,12 +55,11 @@ static enum code read_row(struct session *s, const json_t *row,
 	CLEANUP(buf_free) struct buf body = {0};
 	enum code rc;
 
-	rc = hex_decode(token, sizeof(token), output_string(row, "token"), e);
+	rc = hex_decode(token, sizeof(token), row->token, e);
 	if (rc == E_OK)
-		rc = hex_decode(mac, sizeof(mac), output_string(row, "mac"), e);
+		rc = hex_decode(mac, sizeof(mac), row->mac, e);
 	if (rc == E_OK)
-		rc = base64_decode(
-		    &body, span_str(output_string(row, "body")), BASE64_STD, e);
+		rc = base64_decode(&body, span_str(row->body), BASE64_STD, e);
 	if (rc == E_OK)
 		rc = tokens_find(s, token, secret, made_for, e);
 	if (rc == E_NOTFOUND)
@@ -95,27 +84,39 @@ static enum code read_row(struct session *s, const json_t *row,
 	return rc;
 }
 
+static bool has_joined(const struct ca_view *v, const char *mesh_key)
+{
+	char hex[2 * CA_MESH_KEY_LEN + 1];
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		hex_encode(hex, v->nodes[i].mesh_key, CA_MESH_KEY_LEN);
+		if (strcmp(hex, mesh_key) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* The row to approve: the only one of the cluster, or the one named.  token:
  * the hash of the one that it asks with; NULL: any. */
-static enum code choose(const struct cli_args *a, json_t *pending, json_t *view,
-    const char *token, json_t **out, struct err *e)
+static enum code choose(const struct cli_args *a, const json_t *pending,
+    const struct ca_view *v, const char *token, struct pending_join *out,
+    struct err *e)
 {
 	const char *cluster = a->operands[0], *key = cli_value(a, "--peer-key");
-	json_t *row, *nodes = json_object_get(view, "nodes");
 	struct near near = {.word = cluster};
 	char hint[NEAR_SIZE];
-	size_t i, n = 0;
+	size_t n = 0;
 
-	json_array_foreach(pending, i, row)
-	{
-		const char *has = output_string(row, "mesh_key");
+	for (size_t i = 0; i < json_array_size(pending); i++) {
+		struct pending_join row =
+		    pending_join_of(json_array_get(pending, i));
 
-		near_try(&near, output_string(row, "cluster"));
-		if (strcmp(output_string(row, "cluster"), cluster) != 0 ||
-		    (key != NULL && strncmp(has, key, strlen(key)) != 0) ||
-		    (token != NULL &&
-			strcmp(output_string(row, "token"), token) != 0) ||
-		    output_find(nodes, "mesh_key", has) != NULL)
+		near_try(&near, row.cluster);
+		if (strcmp(row.cluster, cluster) != 0 ||
+		    (key != NULL &&
+			strncmp(row.mesh_key, key, strlen(key)) != 0) ||
+		    (token != NULL && strcmp(row.token, token) != 0) ||
+		    has_joined(v, row.mesh_key))
 			continue;
 		*out = row;
 		n++;
@@ -184,15 +185,14 @@ enum code approve_stage(const struct cli_args *a, struct session *s,
 {
 	struct ca_admin *c = s->change->commands;
 	struct issuer_certs certs = {0};
-	json_t *view;
 	const struct ca_view *v;
 	enum code rc = session_seen(s, &v, e);
 
 	if (rc != E_OK ||
 	    (rc = approve_check_addresses(s->err, v, &r->node, e)) != E_OK ||
-	    (rc = session_view(s, &view, e)) != E_OK)
+	    (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
-	r->node.id = view_next_node(view);
+	r->node.id = view_next_node(v);
 	c[0].kind = CA_ADMIN_SET_NODE;
 	c[0].u.set_node = r->node;
 	if (r->node.has_issuer && !cli_flag(a, "--sign-later"))
@@ -277,14 +277,16 @@ static enum code print_member(
 enum code approve_find(const struct cli_args *a, struct session *s,
     const char *token, struct join_request *out, struct err *e)
 {
-	json_t *view, *pending, *row = NULL;
-	enum code rc = session_view(s, &view, e);
+	struct pending_join row;
+	const struct ca_view *v;
+	json_t *pending;
+	enum code rc = session_trust(s, &v, e);
 
 	if (rc == E_OK)
 		rc = approve_pending(s, &pending, e);
 	if (rc == E_OK)
-		rc = choose(a, pending, view, token, &row, e);
-	return rc == E_OK ? read_row(s, row, a->operands[0], out, e) : rc;
+		rc = choose(a, pending, v, token, &row, e);
+	return rc == E_OK ? read_row(s, &row, a->operands[0], out, e) : rc;
 }
 
 enum code approve_run(struct cli_args *a, struct err *e)

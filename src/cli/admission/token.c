@@ -41,20 +41,19 @@ static bool is_known(const struct join_token *t, const char *name)
 }
 
 /* The servers of a token: those we use, then every other node's. */
-static enum code token_servers(
-    struct join_token *t, const struct session *s, json_t *view, struct err *e)
+static enum code token_servers(struct join_token *t, const struct session *s,
+    const struct ca_view *v, struct err *e)
 {
-	json_t *nodes = view_live(view, "nodes"), *node;
 	size_t i;
 	enum code rc = E_OK;
 
 	for (i = 0; i < s->servers_n && rc == E_OK; i++)
 		rc = add_server(t, s->servers[i], e);
-	json_array_foreach(nodes, i, node)
-	{
+	for (i = 0; i < v->nodes_n && rc == E_OK; i++) {
 		char name[300];
 
-		if (rc == E_OK && view_node_server(node, name, sizeof(name)) &&
+		if (!v->nodes[i].removed &&
+		    view_node_server(&v->nodes[i], name, sizeof(name)) &&
 		    !is_known(t, name))
 			rc = add_server(t, name, e);
 	}
@@ -62,7 +61,7 @@ static enum code token_servers(
 }
 
 enum code token_fill(struct join_token *t, const struct session *s,
-    json_t *view, const char *cluster, struct err *e)
+    const struct ca_view *v, const char *cluster, struct err *e)
 {
 	CLEANUP(buf_free) struct buf der = {0};
 	enum code rc;
@@ -76,7 +75,7 @@ enum code token_fill(struct join_token *t, const struct session *s,
 	rc = pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &der, e);
 	if (rc == E_OK)
 		sha256_of(t->root, buf_span(&der));
-	return rc == E_OK ? token_servers(t, s, view, e) : rc;
+	return rc == E_OK ? token_servers(t, s, v, e) : rc;
 }
 
 /* Is it the other's name but for a number, or a letter that stands for one?
@@ -96,18 +95,18 @@ static bool is_sibling(const char *a, const char *b)
 }
 
 /* A misspelt name would be one more cluster, and wait for its node for ever. */
-static enum code check_spelling(json_t *view, const char *name, struct err *e)
+static enum code check_spelling(
+    const struct ca_view *v, const char *name, struct err *e)
 {
-	json_t *rows = view_live(view, "clusters"), *row;
 	struct near n = {.word = name};
-	size_t i;
 
-	json_array_foreach(rows, i, row)
-	{
-		const char *one = output_string(row, "name");
+	for (size_t i = 0; i < v->clusters_n; i++) {
+		char one[CA_NAME_MAX + 1];
 
-		if (near_letters(name, one) < 2 && !is_sibling(name, one))
-			near_try(&n, one);
+		if (!v->clusters[i].removed &&
+		    span_copy(one, sizeof(one), v->clusters[i].name) &&
+		    near_letters(name, one) < 2 && !is_sibling(name, one))
+			near_try_span(&n, v->clusters[i].name);
 	}
 	if (n.best == NULL)
 		return E_OK;
@@ -119,18 +118,18 @@ static enum code check_spelling(json_t *view, const char *name, struct err *e)
 
 /* A cluster not known yet is registered first: whose tokens are taken is a
  * matter of trust, a join token is not. */
-static enum code add_cluster(struct session *s, json_t *view, const char *name,
-    bool for_istio, bool *added, struct err *e)
+static enum code add_cluster(struct session *s, const struct ca_view *v,
+    const char *name, bool for_istio, bool *added, struct err *e)
 {
 	struct ca_admin *c = &s->change->commands[0];
 	enum code rc;
 
-	*added = view_named(view, "clusters", name) == NULL;
+	*added = view_cluster(v, name) == NULL;
 	c->kind = CA_ADMIN_SET_CLUSTER;
 	c->u.set_cluster = datadir_new_cluster(name, for_istio);
 	if (!*added)
 		return E_OK;
-	rc = check_spelling(view, name, e);
+	rc = check_spelling(v, name, e);
 	return rc == E_OK ? session_stage(s, c, 1, LOOK, NULL, e) : rc;
 }
 
@@ -201,15 +200,15 @@ static const char *purpose_of(const struct new_token *n, char out[PURPOSE_SIZE])
 /* All but its secret and its expiry. */
 static enum code begin(struct session *s, struct new_token *n, struct err *e)
 {
-	json_t *view;
-	enum code rc = session_view(s, &view, e);
+	const struct ca_view *v;
+	enum code rc = session_trust(s, &v, e);
 
 	tokens_prune(s);
 	if (rc == E_OK)
-		rc = token_fill(&n->t, s, view, n->cluster, e);
+		rc = token_fill(&n->t, s, v, n->cluster, e);
 	if (rc != E_OK || n->for_witness)
 		return rc;
-	return add_cluster(s, view, n->t.cluster, n->for_chart, &n->added, e);
+	return add_cluster(s, v, n->t.cluster, n->for_chart, &n->added, e);
 }
 
 /* Kept before it is logged: a token nobody can check is of no use. */
@@ -334,25 +333,25 @@ enum code token_issue(struct session *s, struct new_token *n, struct err *e)
 static enum code ask_first(const struct cli_args *a, struct session *s,
     const char *cluster, struct err *e)
 {
-	json_t *view, *rows, *row;
+	const struct ca_view *v;
+	const char *gap = " ";
 	char answer[16];
-	size_t i;
 	enum code rc;
 
 	if (!isatty(STDIN_FILENO))
 		return E_OK;
-	if ((rc = session_view(s, &view, e)) != E_OK ||
-	    view_named(view, "clusters", cluster) != NULL)
+	if ((rc = session_trust(s, &v, e)) != E_OK ||
+	    view_cluster(v, cluster) != NULL)
 		return rc;
 	fputs("There is no cluster ", a->err);
 	output_text(a->err, cluster);
 	fputs(" yet. Registered clusters:", a->err);
-	rows = view_live(view, "clusters");
-	json_array_foreach(rows, i, row)
-	{
-		fputs(i == 0 ? " " : ", ", a->err);
-		output_text(a->err, output_string(row, "name"));
-	}
+	for (size_t i = 0; i < v->clusters_n; i++)
+		if (!v->clusters[i].removed) {
+			fprintf(a->err, "%s%.*s", gap,
+			    SPAN_ARG(v->clusters[i].name));
+			gap = ", ";
+		}
 	fputs(". Register the new cluster? [y/N] ", a->err);
 	fflush(a->err);
 	if (fgets(answer, sizeof(answer), stdin) != NULL &&

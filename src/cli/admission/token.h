@@ -23,7 +23,7 @@ struct new_token {
 
 /* Sets all of a token but its secret. */
 enum code token_fill(struct join_token *t, const struct session *s,
-    json_t *view, const char *cluster, struct err *e) MUST_CHECK;
+    const struct ca_view *v, const char *cluster, struct err *e) MUST_CHECK;
 
 /* Must it outlast an approval: its own, or that of the chart's node? */
 bool token_waits(struct session *s, const struct new_token *n);

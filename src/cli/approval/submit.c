@@ -71,7 +71,7 @@ static bool is_first_of_kind(const struct ca_envelope *env, size_t i)
 static enum code follow_issuer(struct report *w, size_t i, struct err *e)
 {
 	const struct request *r = w->sent->r;
-	json_t *row;
+	struct issuer_view row;
 	enum code rc;
 
 	/* One that came along with another command takes over by itself. */

@@ -52,11 +52,11 @@ enum code beyond_check(struct session *s, const char *done, struct err *e)
 	struct client *c = NULL;
 	struct err why = {0};
 	uint64_t idle;
-	json_t *view;
+	const struct ca_view *v;
 	enum code rc = E_OK;
 
-	if (session_view(s, &view, NULL) == E_OK &&
-	    everywhere_client(s, view, &c, NULL) == E_OK)
+	if (session_trust(s, &v, NULL) == E_OK &&
+	    everywhere_client(s, v, &c, NULL) == E_OK)
 		rc = ask_all(c, false, &idle, &why);
 	client_close(c);
 	return rc == E_OK ? rc : err_set(e, rc, "%s, but %s", done, why.text);
@@ -68,11 +68,11 @@ enum code beyond_wait(
 	uint64_t id = 0;
 	struct client *c = NULL;
 	struct err why = {0};
-	json_t *view;
-	enum code rc = session_view(s, &view, &why);
+	const struct ca_view *v;
+	enum code rc = session_trust(s, &v, &why);
 
 	if (rc == E_OK)
-		rc = everywhere_client(s, view, &c, &why);
+		rc = everywhere_client(s, v, &c, &why);
 	if (rc == E_OK)
 		WAIT_LOOP(
 		    w, .what = "a removed node to stop", .limit_ms = STOP_MS)

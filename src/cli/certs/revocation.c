@@ -73,19 +73,18 @@ static enum code finished_at(
     const struct revocation *r, uint64_t *index, struct err *e)
 {
 	bool revoking = r->s->change->outcome.revoking;
-	json_t *view;
+	struct node_view node;
 	enum code rc;
 
 	*index = r->index;
 	if (!revoking && !r->again)
 		return E_OK;
-	if ((rc = session_get(r->s, "/v1/view", &view, e)) != E_OK)
+	if ((rc = session_node_view(r->s, &node, e)) != E_OK)
 		return err_wrap(e, rc, DONE);
-	if (json_is_true(json_object_get(view, "revoking")) ||
-	    (json_object_get(view, "revoking") == NULL && revoking))
+	if (node.revoking.yes || (revoking && !node.revoking.no))
 		return still_revoking(r, e);
-	if (output_number(view, "applied") > *index)
-		*index = output_number(view, "applied");
+	if (node.applied > *index)
+		*index = node.applied;
 	return E_OK;
 }
 

@@ -57,11 +57,11 @@ static uint64_t all_confirm(
 
 		if (client_get_json_at(c, i, path, &answer, NULL) != E_OK ||
 		    !is_in_force(answer, r) ||
-		    client_get_json_at(c, i, "/v1/view", &view, NULL) != E_OK ||
-		    !json_is_false(json_object_get(view, "revoking")))
+		    client_get_json_at(c, i, VIEW_PATH, &view, NULL) != E_OK ||
+		    !node_view_of(view).revoking.no)
 			lowest = 0;
-		else if (output_number(view, "applied") < lowest)
-			lowest = output_number(view, "applied");
+		else if (node_view_of(view).applied < lowest)
+			lowest = node_view_of(view).applied;
 	}
 	return lowest == UINT64_MAX ? 0 : lowest;
 }
@@ -85,7 +85,8 @@ static enum code check_revocation(struct session *s, const struct ca_revoke *r,
 {
 	char path[100] = BLOCKS, hex[2 * CA_SERIAL_LEN + 1];
 	struct client *c = NULL;
-	json_t *answer, *view;
+	const struct ca_view *v;
+	json_t *answer;
 	bool unknown;
 	enum code rc;
 
@@ -97,8 +98,8 @@ static enum code check_revocation(struct session *s, const struct ca_revoke *r,
 	rc = session_get(s, path, &answer, e);
 	unknown = rc == E_NOTFOUND && r->by == CA_REVOKE_SERIAL;
 	if (!(unknown || (rc == E_OK && is_in_force(answer, r))) ||
-	    session_view(s, &view, NULL) != E_OK ||
-	    everywhere_client(s, view, &c, NULL) != E_OK)
+	    session_trust(s, &v, NULL) != E_OK ||
+	    everywhere_client(s, v, &c, NULL) != E_OK)
 		return E_OK;
 	if (!unknown)
 		*in_force_at = all_confirm(c, path, r);

@@ -27,24 +27,19 @@ bool select_given(const struct cli_args *a)
 	return given;
 }
 
-static enum code take_issuers(
-    struct ca_select *out, json_t *view, const char *name, struct err *e)
+static enum code take_issuers(struct ca_select *out, const struct ca_view *v,
+    const char *name, struct err *e)
 {
-	json_auto_t *rows = json_array();
-	json_t *row;
-	enum code rc = view_issuers(view, name, "", 0, rows, e);
-	size_t i;
+	struct named_issuers named;
+	enum code rc = view_issuers(v, name, CA_ISSUER_ACTIVE, 0, &named, e);
 
-	if (json_array_size(rows) > CA_LIST_MAX)
+	if (named.n > CA_LIST_MAX)
 		rc = err_set(e, E_INVAL,
 		    "more than %d issuers are named %s: give a key ID",
 		    CA_LIST_MAX, name);
-	json_array_foreach(rows, i, row)
-	{
-		if (rc == E_OK)
-			rc = hex_decode(out->issuers[out->issuers_n++],
-			    CA_KEY_ID_LEN, output_string(row, "key_id"), e);
-	}
+	for (size_t i = 0; rc == E_OK && i < named.n; i++)
+		memcpy(out->issuers[out->issuers_n++], named.at[i]->key_id,
+		    CA_KEY_ID_LEN);
 	return rc;
 }
 
@@ -64,15 +59,15 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 	const char *cluster = cli_value(a, "--cluster");
 	const char *profile = cli_value(a, "--profile");
 	const char *issuer = cli_value(a, "--issuer");
-	json_t *view = NULL, *row;
+	const struct ca_view *v = NULL;
 	enum code rc = E_OK;
 
 	*out = (struct ca_select){0};
 	/* Empty takes any: an unset variable would revoke far more. */
 	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
-		const char *v = cli_value(a, options[i]);
+		const char *value = cli_value(a, options[i]);
 
-		if (v != NULL && v[0] == '\0')
+		if (value != NULL && value[0] == '\0')
 			return cli_usage(e, "%s is empty", options[i]);
 	}
 	if (ns != NULL && !name_is_label(span_str(ns)))
@@ -80,14 +75,13 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 	if (profile != NULL && !name_is_label(span_str(profile)))
 		return not_a_name("--profile", profile, e);
 	if (cluster != NULL || issuer != NULL)
-		rc = session_view(s, &view, e);
+		rc = session_trust(s, &v, e);
 	/* One that was removed may be the very one. */
 	if (rc == E_OK && cluster != NULL &&
-	    output_find(json_object_get(view, "clusters"), "name", cluster) ==
-		NULL)
-		rc = view_need(view, "clusters", cluster, &row, e);
+	    ca_view_cluster(v, span_str(cluster)) == NULL)
+		rc = view_check_name(v, "clusters", cluster, e);
 	if (rc == E_OK && issuer != NULL)
-		rc = take_issuers(out, view, issuer, e);
+		rc = take_issuers(out, v, issuer, e);
 	if (ns != NULL)
 		out->ns = span_str(ns);
 	if (cluster != NULL)

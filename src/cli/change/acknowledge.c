@@ -20,19 +20,11 @@ static enum code submit(
 static enum code is_flagged(
     struct session *s, uint64_t action, bool *flagged, struct err *e)
 {
-	json_t *view, *row;
-	size_t i;
-	enum code rc = session_get(s, "/v1/view", &view, e);
+	struct node_view node;
+	enum code rc = session_node_view(s, &node, e);
 
-	*flagged = false;
-	if (rc != E_OK)
-		return rc;
-	json_array_foreach(json_object_get(view, "unacknowledged"), i, row)
-	{
-		if (output_number(row, "index") == action)
-			*flagged = true;
-	}
-	return E_OK;
+	*flagged = node_view_is_flagged(&node, action);
+	return rc;
 }
 
 /* The rows of `quorate audit` for that trust entry; a skip has none. */

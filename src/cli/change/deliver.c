@@ -52,7 +52,7 @@ struct delivery {
 	uint64_t index;   /* 0: it is not in the log */
 	enum code log_rc; /* E_UNAVAILABLE: it was not proposed */
 	struct err log_why;
-	json_t *members;
+	const struct ca_view *v; /* the session's */
 	struct survey_list list;
 	struct target targets[SESSION_SERVERS_MAX];
 	/* The targets' threads set these two, and then post `progress`. */
@@ -155,17 +155,13 @@ bool deliver_revokes(const struct ca_admin *commands, size_t n)
 /* It asks no node: the quorum may just have gone. */
 static enum code find_targets(struct delivery *d, struct err *e)
 {
-	const struct ca_view *v = NULL;
-	json_t *view;
 	enum code rc = d->s->trust != NULL
-			   ? ca_replay_view(d->s->trust, &v, e)
+			   ? session_keep_view(d->s, d->s->trust, &d->v, e)
 			   : err_set(e, E_NOTFOUND, "no member is known");
 
-	if (rc != E_OK ||
-	    (rc = session_keep(d->s, view = json_view(v), e)) != E_OK)
+	if (rc != E_OK)
 		return rc;
-	d->members = view_live(view, "nodes");
-	survey_list_members(&d->list, d->s, v);
+	survey_list_members(&d->list, d->s, d->v);
 	for (size_t i = 0; i < d->list.n; i++)
 		d->targets[i] = (struct target){
 		    .server = d->list.servers[i], .node = d->list.nodes[i]};
@@ -444,14 +440,13 @@ static const char *window_end(const struct delivery *d, uint64_t node)
 /* Then no window limits those nodes, and they do not know of the revocation. */
 static bool others_may_have_quorum(struct delivery *d)
 {
-	size_t voters = 0, away = 0, i;
-	const json_t *row;
+	size_t voters = 0, away = 0;
 
-	json_array_foreach(d->members, i, row)
-	{
-		const struct target *t = target_of(d, output_number(row, "id"));
+	for (size_t i = 0; i < d->v->nodes_n; i++) {
+		const struct ca_node *n = &d->v->nodes[i];
+		const struct target *t = target_of(d, n->id);
 
-		if (strcmp(output_string(row, "member"), "voter") != 0)
+		if (n->removed || n->member != CA_MEMBER_VOTER)
 			continue;
 		voters++;
 		away += t == NULL || t->status == NULL || t->online;
@@ -459,9 +454,9 @@ static bool others_may_have_quorum(struct delivery *d)
 	return d->index == 0 && away > voters / 2;
 }
 
-static json_t *row_of(struct delivery *d, const json_t *member)
+static json_t *row_of(struct delivery *d, const struct ca_node *member)
 {
-	uint64_t node = output_number(member, "id");
+	uint64_t node = member->id;
 	const struct target *t = target_of(d, node);
 	enum outcome outcome = t != NULL ? t->outcome : UNREACHABLE;
 	const char *why = t != NULL ? t->why.text : "it has no API address";
@@ -479,7 +474,7 @@ static json_t *row_of(struct delivery *d, const json_t *member)
 	until =
 	    in_force || unlimited || d->is_lift ? NULL : window_end(d, node);
 	json_set(o, "id", json_u64(node));
-	json_set(o, "cluster", json_string(output_string(member, "cluster")));
+	json_set(o, "cluster", json_span(member->cluster));
 	json_set(o, "outcome", json_string(outcomes[outcome]));
 	json_set(o, "in_force", json_boolean(in_force));
 	if (outcome == JOURNALED && t->revoked != NULL)
@@ -494,20 +489,13 @@ static json_t *row_of(struct delivery *d, const json_t *member)
 
 static enum code add_rows(struct delivery *d, struct err *e)
 {
-	const json_t *member;
-	size_t i;
+	enum code rc = E_OK;
 
-	json_array_foreach(d->members, i, member)
-	{
-		json_t *row = row_of(d, member);
-		bool failed = json_failed(row);
-
-		if (json_array_append_new(d->s->change->reach.delivery, row) !=
-			0 ||
-		    failed)
-			return err_nomem(e);
-	}
-	return E_OK;
+	for (size_t i = 0; rc == E_OK && i < d->v->nodes_n; i++)
+		if (!d->v->nodes[i].removed)
+			rc = json_add_row(d->s->change->reach.delivery,
+			    row_of(d, &d->v->nodes[i]), e);
+	return rc;
 }
 
 /* ---- All of it ---- */

@@ -3,61 +3,44 @@
 #include <string.h>
 
 #include "cli/term/output.h"
-#include "cli/change/unlisted.h"
 #include "cli/session/view.h"
 #include "cli/term/wait.h"
 
 #define NAMED_MAX 20
 
-enum code everywhere_client(
-    const struct session *s, json_t *view, struct client **out, struct err *e)
+enum code everywhere_client(const struct session *s, const struct ca_view *v,
+    struct client **out, struct err *e)
 {
 	static char names[SESSION_SERVERS_MAX][300];
 	const char *servers[SESSION_SERVERS_MAX];
-	json_t *nodes = view_live(view, "nodes"), *row;
-	size_t i, n = 0;
+	size_t n = 0;
 
-	json_array_foreach(nodes, i, row)
-	{
-		if (n < SESSION_SERVERS_MAX &&
-		    view_node_server(row, names[n], sizeof(names[0]))) {
+	for (size_t i = 0; i < v->nodes_n && n < SESSION_SERVERS_MAX; i++)
+		if (!v->nodes[i].removed && view_node_server(&v->nodes[i],
+						names[n], sizeof(names[0]))) {
 			servers[n] = names[n];
 			n++;
 		}
-	}
 	return session_client(s, servers, n, 0, out, e);
 }
 
-static bool is_over(json_t *view, const char *key_id)
+bool everywhere_is_out(
+    const struct node_view *v, uint64_t index, enum everywhere_what what)
 {
-	return view_issuer_is_over(
-	    output_find(json_object_get(view, "issuers"), "key_id", key_id));
-}
-
-bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
-{
-	bool has_dir = json_is_integer(json_object_get(view, "published"));
-	json_t *row;
-	size_t i;
-
-	if (output_number(view, "applied") < index)
+	if (v->applied < index)
 		return false;
 	if (what == EVERYWHERE_ROOTS)
-		return !has_dir || output_number(view, "published") >= index;
-	json_array_foreach(json_object_get(view, "crls"), i, row)
-	{
-		uint64_t dirty = output_number(row, "dirty_index");
-		const char *issuer = output_string(row, "issuer");
+		return !v->publishes.yes || v->published >= index;
+	for (size_t i = 0; i < v->crls_n; i++) {
+		struct crl_view crl = node_view_crl(v, i);
+		uint64_t dirty = crl.dirty_index;
 
 		if ((dirty < index && what == EVERYWHERE_CRLS) ||
-		    is_over(view, issuer) ||
-		    unlisted_for_good(view, issuer))
+		    issuer_view_is_over(&crl.issuer) || crl.issuer.node_removed)
 			continue;
-		if (output_number(row, "content_index") <
-			(dirty < index ? dirty : index) ||
-		    output_number(row, "entries") >= CA_CRL_ROWS_MAX ||
-		    (has_dir && output_number(view, "published") <
-				    output_number(row, "signed_index")))
+		if (crl.content_index < (dirty < index ? dirty : index) ||
+		    crl.entries >= CA_CRL_ROWS_MAX ||
+		    (v->publishes.yes && v->published < crl.signed_index))
 			return false;
 	}
 	return true;
@@ -77,16 +60,6 @@ static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
 	       json_object_set_new(found, name, json_string("other_ca")) == 0;
 }
 
-/* found: from names to reasons.  False: memory is short. */
-static bool add_lacking(
-    const json_t *lacking, enum everywhere_what what, json_t *found)
-{
-	const char *key = what == EVERYWHERE_ROOTS ? "roots" : "crls";
-	json_t *why = json_object_get(json_object_get(lacking, "why"), key);
-
-	return !json_is_object(why) || json_object_update(found, why) == 0;
-}
-
 static bool has_merged(struct client *c, size_t server, struct backlog *left)
 {
 	CLEANUP(node_status_freep) struct node_status *status = NULL;
@@ -97,25 +70,27 @@ static bool has_merged(struct client *c, size_t server, struct backlog *left)
 	return status->journaled == 0;
 }
 
+/* found: from the names of places that lack it to the reasons. */
 static bool node_is_out(struct client *c, size_t server, uint64_t index,
     enum everywhere_what what, json_t *found, struct backlog *left)
 {
-	json_auto_t *view = NULL;
-	bool out;
+	json_auto_t *answer = NULL;
+	struct node_view v;
+	json_t *lacks;
 
 	if (what == EVERYWHERE_JOURNALS)
 		return has_merged(c, server, left);
-	out = client_get_json_at(c, server, "/v1/view", &view, NULL) == E_OK &&
-	      everywhere_is_out(view, index, what);
-	if (!out)
-		left->objects += output_number(view, "objects_behind");
-	if (out && json_object_get(view, "lacking") != NULL)
-		out =
-		    add_lacking(json_object_get(view, "lacking"), what, found);
-	else if (out && what != EVERYWHERE_ROOTS &&
-		 json_is_integer(json_object_get(view, "published")))
-		out = add_lacking_1_0(c, server, found);
-	return out;
+	if (client_get_json_at(c, server, VIEW_PATH, &answer, NULL) != E_OK)
+		return false;
+	v = node_view_of(answer);
+	if (!everywhere_is_out(&v, index, what)) {
+		left->objects += v.objects_behind;
+		return false;
+	}
+	if (!v.tells_lacking && what != EVERYWHERE_ROOTS && v.publishes.yes)
+		return add_lacking_1_0(c, server, found);
+	lacks = what == EVERYWHERE_ROOTS ? v.lacks_roots : v.lacks_crls;
+	return lacks == NULL || json_object_update(found, lacks) == 0;
 }
 
 /* The last row is for a reason of a later release. */
@@ -237,10 +212,11 @@ enum code everywhere_wait_lacking(struct session *s, uint64_t index,
 	bool published[SESSION_SERVERS_MAX] = {false};
 	struct client *c = NULL;
 	size_t missing = 0;
-	json_t *view, *found;
-	enum code rc = session_view(s, &view, e);
+	const struct ca_view *v;
+	json_t *found;
+	enum code rc = session_trust(s, &v, e);
 
-	if (rc != E_OK || (rc = everywhere_client(s, view, &c, e)) != E_OK)
+	if (rc != E_OK || (rc = everywhere_client(s, v, &c, e)) != E_OK)
 		return rc;
 	found = json_object();
 	if (found == NULL) {

@@ -7,7 +7,7 @@
 #include "cli/session/session.h"
 
 /* A client of every node that is not removed; the caller closes it. */
-enum code everywhere_client(const struct session *s, json_t *view,
+enum code everywhere_client(const struct session *s, const struct ca_view *v,
     struct client **out, struct err *e) MUST_CHECK;
 
 /* Does a node publish that, and its publish.dir hold it, by the node's view? */
@@ -21,7 +21,8 @@ enum everywhere_what {
 	/* Only for a wait: every certificate that the node issued offline. */
 	EVERYWHERE_JOURNALS
 };
-bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what);
+bool everywhere_is_out(
+    const struct node_view *v, uint64_t index, enum everywhere_what what);
 
 /* Until it is so on every node.  E_UNAVAILABLE names those that are missing
  * after so long without progress; done: what has been done all the same.  It

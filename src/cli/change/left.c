@@ -162,19 +162,16 @@ enum code left_without_key(struct session *s, const struct ca_view *v,
 }
 
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
-    const json_t *issuer, struct err *e)
+    const struct ca_issuer *issuer, struct err *e)
 {
-	uint8_t key_id[CA_KEY_ID_LEN];
 	const struct ca_view *v;
 	enum code rc;
 
 	if (cli_flag(a, "--force"))
 		return E_OK;
-	if ((rc = json_need_hex(issuer, "key_id", key_id, sizeof(key_id), e)) !=
-		E_OK ||
-	    (rc = session_seen(s, &v, e)) != E_OK)
+	if ((rc = session_seen(s, &v, e)) != E_OK)
 		return rc;
-	return left_without_key(s, v, key_id, e);
+	return left_without_key(s, v, issuer->key_id, e);
 }
 
 static bool others_sign(

@@ -21,7 +21,7 @@ enum code left_without_node(struct session *s, const struct ca_view *v,
     uint64_t node, struct err *e) MUST_CHECK;
 /* Would somebody issue? */
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
-    const json_t *issuer, struct err *e) MUST_CHECK;
+    const struct ca_issuer *issuer, struct err *e) MUST_CHECK;
 /* The same by key ID, whatever the options are. */
 enum code left_without_key(struct session *s, const struct ca_view *v,
     const uint8_t key_id[CA_KEY_ID_LEN], struct err *e) MUST_CHECK;

@@ -3,41 +3,23 @@
 #include <string.h>
 
 #include "cli/change/change.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
+#include "json/json.h"
 
 #define SOONER                                                                 \
 	"They stay valid until they expire, unless you revoke the issuer. To " \
 	"see whom else that cuts off: quorate issuer revoke %s --dry-run"
 
-bool unlisted_for_good(const json_t *view, const char *key_id)
-{
-	const json_t *issuer =
-	    output_find(json_object_get(view, "issuers"), "key_id", key_id);
-	const json_t *node;
-	size_t i;
-
-	json_array_foreach(json_object_get(view, "nodes"), i, node)
-	{
-		if (json_equal(json_object_get(node, "id"),
-			json_object_get(issuer, "node")))
-			return json_is_true(json_object_get(node, "removed"));
-	}
-	return false;
-}
-
 /* Nodes before 1.2 do not say which certificates a CRL lacks.  A repeated
  * command changes no CRL, so with them any unpublished change counts. */
-static bool is_waiting(
-    const struct session *s, const json_t *crl, uint64_t index, bool earlier)
+static bool is_waiting(const struct session *s, const struct crl_view *crl,
+    uint64_t index, bool earlier)
 {
-	uint64_t dirty = output_number(crl, "dirty_index");
+	uint64_t dirty = crl->dirty_index;
 
 	if (s->change->reach.unlisted != NULL && !s->change->outcome.revoking)
-		return json_object_get(s->change->reach.unlisted,
-			   output_string(crl, "issuer")) != NULL;
-	return dirty >= index ||
-	       (earlier && dirty > output_number(crl, "content_index"));
+		return json_has(s->change->reach.unlisted, crl->issuer.key_id);
+	return dirty >= index || (earlier && dirty > crl->content_index);
 }
 
 /* The revocation is logged, whether or not the nodes can be asked. */
@@ -53,39 +35,34 @@ enum code revoke_check_issuers(
     struct session *s, uint64_t index, bool earlier, struct err *e)
 {
 	struct err why = {0};
-	const json_t *crl;
-	json_t *view;
-	size_t i;
+	struct node_view node;
 
 	if (s->change->outcome.revoked == 0 && !earlier)
 		return E_OK;
-	if (session_get(s, "/v1/view", &view, &why) != E_OK) {
+	if (session_node_view(s, &node, &why) != E_OK) {
 		warn_unchecked(s, &why);
 		return E_OK;
 	}
-	json_array_foreach(json_object_get(view, "crls"), i, crl)
-	{
-		const char *key_id = output_string(crl, "issuer");
-		const json_t *issuer = output_find(
-		    json_object_get(view, "issuers"), "key_id", key_id);
-		const json_t *holders = json_object_get(issuer, "holders");
+	for (size_t i = 0; i < node.crls_n; i++) {
+		struct crl_view crl = node_view_crl(&node, i);
+		const char *key_id = crl.issuer.key_id;
 
-		if (!is_waiting(s, crl, index, earlier) ||
-		    view_issuer_is_over(issuer))
+		if (!is_waiting(s, &crl, index, earlier) ||
+		    issuer_view_is_over(&crl.issuer))
 			continue;
-		if (holders != NULL && json_array_size(holders) == 0)
+		if (crl.issuer.held.no)
 			return err_set(e, E_CONFLICT,
 			    "the revocation is logged, but no member has the "
 			    "key of its shared issuer, so no CRL will list "
 			    "it. " SOONER,
 			    key_id);
-		if (unlisted_for_good(view, key_id))
+		if (crl.issuer.node_removed)
 			return err_set(e, E_CONFLICT,
 			    "the revocation is logged, but the node of issuer "
 			    "%s was removed and signs no more CRLs, so no "
 			    "CRL "
 			    "will list its certificates. " SOONER,
-			    output_string(issuer, "name"), key_id);
+			    crl.issuer.name, key_id);
 	}
 	return E_OK;
 }

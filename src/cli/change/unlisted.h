@@ -10,8 +10,6 @@
  * whose node was removed, so that no CRL will list it. */
 enum code revoke_check_issuers(
     struct session *s, uint64_t index, bool earlier, struct err *e) MUST_CHECK;
-/* Was that issuer's node removed?  view: of GET /v1/view. */
-bool unlisted_for_good(const json_t *view, const char *key_id);
 
 /* After an issuer's revocation, which reaches a node only through the log. */
 void unlisted_warn_absent(struct session *s);

@@ -217,7 +217,7 @@ enum code endpoint_add_status(
 	if (!*polled)
 		return E_OK;
 	if ((rc = session_get(s, STATUS_PATH, &status, e)) == E_OK)
-		rc = session_get(s, "/v1/view", &view, e);
+		rc = session_get(s, VIEW_PATH, &view, e);
 	for (size_t i = 0; rc == E_OK && i < json_array_size(bundles); i++) {
 		json_t *row = json_array_get(bundles, i);
 

@@ -319,30 +319,32 @@ static json_t *end_of(const json_t *certs)
 
 static enum code run_list(struct cli_args *a, struct err *e)
 {
-	json_t *view, *row, *live;
+	json_auto_t *all = json_array(), *live = json_array();
+	json_t *row;
 	bool polled;
 	struct session *s;
 	const struct ca_view *v;
 	size_t i;
 	enum code rc = endpoint_open_list(&s, a, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
-	    (rc = endpoint_add_status(
-		 s, json_object_get(view, "bundles"), &polled, e)) != E_OK ||
-	    (rc = session_keep(s, live = json_array(), e)) != E_OK ||
-	    (rc = session_seen(s, &v, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
+		return rc;
+	for (i = 0; rc == E_OK && i < v->bundles_n; i++)
+		rc = json_add_row(all, json_trust_bundle(&v->bundles[i]), e);
+	if (rc != E_OK ||
+	    (rc = endpoint_add_status(s, all, &polled, e)) != E_OK)
 		return rc;
 	for (i = 0; i < v->bundles_n; i++)
 		if (!ca_bundle_is_polled(&v->bundles[i]))
 			endpoint_warn_envoy(a->err, v, &v->bundles[i]);
-	json_array_foreach(json_object_get(view, "bundles"), i, row)
+	json_array_foreach(all, i, row)
 	{
 		const json_t *certs = json_object_get(row, "certs");
 		size_t n = json_array_size(certs);
 
 		json_object_set_new(row, "count", json_integer((json_int_t)n));
 		json_object_set_new(row, "not_after", end_of(certs));
-		if (n > 0 || json_is_object(json_object_get(row, "endpoint")))
+		if (n > 0 || ca_bundle_is_polled(&v->bundles[i]))
 			json_array_append(live, row);
 	}
 	return output_list(a, live, polled ? polled_rows : rows,

@@ -58,11 +58,9 @@ bool custody_recover(struct session *s, EVP_PKEY *root_key,
 
 /* ---- custody_upkeep.c: the shared issuers that exist ---- */
 
-/* That issuer in GET /v1/view, or NULL. */
-json_t *custody_row(const json_t *view, const struct ca_issuer *is);
 /* Does a member have its key, or the first holder's copy? */
-bool custody_is_held(
-    const struct ca_view *v, const struct ca_issuer *is, const json_t *row);
+bool custody_is_held(const struct ca_view *v, const struct ca_issuer *is,
+    const struct issuer_view *row);
 /* Does one lack a recovery key, a holder's wrapping key, or any holder? */
 enum code custody_is_due(
     struct session *s, bool *due, struct err *e) MUST_CHECK;

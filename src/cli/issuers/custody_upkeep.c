@@ -16,83 +16,65 @@
 
 #define WAIT_MS 10000
 
-json_t *custody_row(const json_t *view, const struct ca_issuer *is)
+bool custody_is_held(const struct ca_view *v, const struct ca_issuer *is,
+    const struct issuer_view *row)
 {
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-
-	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-	return output_find(json_object_get(view, "issuers"), "key_id", key_id);
-}
-
-static bool has_any(const json_t *row, const char *list)
-{
-	return json_array_size(json_object_get(row, list)) > 0;
-}
-
-static bool has_current_copy(const json_t *row)
-{
-	return json_is_true(json_object_get(
-	    json_array_get(json_object_get(row, "recovery_copies"), 0),
-	    "current"));
-}
-
-bool custody_is_held(
-    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
-{
-	return has_any(row, "holders") ||
+	return row->held.yes ||
 	       ca_node_has_doors(ca_view_node(v, ca_custody_of(v, is)->first));
 }
 
 /* ---- What is due ---- */
 
-typedef bool test_fn(
-    const struct ca_view *v, const struct ca_issuer *is, const json_t *row);
+typedef bool test_fn(const struct ca_view *v, const struct ca_issuer *is,
+    const struct issuer_view *row);
 
-static bool is_due(
-    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+static bool is_due(const struct ca_view *v, const struct ca_issuer *is,
+    const struct issuer_view *row)
 {
 	const struct ca_custody *c = ca_custody_of(v, is);
 
 	if (!custody_is_held(v, is, row))
-		return has_any(row, "recovery_copies");
+		return row->copies_n > 0;
 	return ca_custody_missed(v, c) != 0 || !ca_custody_is_current(v, c);
 }
 
-static bool is_awaited(
-    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+static bool is_awaited(const struct ca_view *v, const struct ca_issuer *is,
+    const struct issuer_view *row)
 {
 	/* An earlier key whose HSM is gone must not fail its successor. */
-	if (ca_custody_of(v, is)->hsm && !has_any(row, "holders") &&
+	if (ca_custody_of(v, is)->hsm && !row->held.yes &&
 	    is != ca_shared_newest(v, clock_unix_ms() / 1000))
 		return false;
 	return custody_is_held(v, is, row) &&
 	       ca_custody_is_current(v, ca_custody_of(v, is)) &&
-	       !(has_any(row, "holders") && has_current_copy(row));
+	       !(row->held.yes && row->has_current_copy);
 }
 
-static bool has_only_earlier_copies(
-    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+static bool has_only_earlier_copies(const struct ca_view *v,
+    const struct ca_issuer *is, const struct issuer_view *row)
 {
 	(void)v;
 	(void)is;
-	return has_any(row, "recovery_copies") && !has_current_copy(row);
+	return row->copies_n > 0 && !row->has_current_copy;
 }
 
 static enum code any(
     struct session *s, test_fn *test, bool *found, struct err *e)
 {
 	const struct ca_view *v;
-	json_t *view;
+	struct node_view node;
 	enum code rc = session_trust(s, &v, e);
 
 	*found = false;
 	if (rc != E_OK || v->level < CA_LEVEL_1_2 ||
-	    (rc = session_get(s, "/v1/view", &view, e)) != E_OK)
+	    (rc = session_node_view(s, &node, e)) != E_OK)
 		return rc;
-	for (size_t i = 0; i < v->issuers_n; i++)
-		*found |=
-		    recovery_is_shared(&v->issuers[i]) &&
-		    test(v, &v->issuers[i], custody_row(view, &v->issuers[i]));
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		struct issuer_view row = node_view_issuer(&node, is->key_id);
+
+		*found |= recovery_is_shared(is) && test(v, is, &row);
+	}
 	return E_OK;
 }
 
@@ -187,20 +169,19 @@ static enum code check_never_revoked(const struct session *s,
 }
 
 static enum code repair(struct session *s, const struct ca_view *v,
-    const struct ca_issuer *is, const json_t *row, struct recovery_key *key,
-    size_t *n, struct err *e)
+    const struct ca_issuer *is, const struct issuer_view *row,
+    struct recovery_key *key, size_t *n, struct err *e)
 {
-	const json_t *copies = json_object_get(row, "recovery_copies");
 	const struct ca_custody *was = ca_custody_of(v, is);
 	/* --holders also passes over a first holder that cannot open it. */
 	bool lost = cli_value(s->args, "--holders") != NULL
-			? !has_any(row, "holders")
+			? !row->held.yes
 			: !custody_is_held(v, is, row);
 	bool renamed;
 	struct custody c;
 	enum code rc;
 
-	if (lost && json_array_size(copies) == 0)
+	if (lost && row->copies_n == 0)
 		return E_OK;
 	if (lost && (rc = check_never_revoked(s, v, is, e)) != E_OK)
 		return rc == E_DENIED && cli_flag(s->args, "--rotate") ? E_OK
@@ -209,7 +190,7 @@ static enum code repair(struct session *s, const struct ca_view *v,
 	if ((lost && (rc = move(s, v, &c.is, e)) != E_OK) ||
 	    (rc = custody_ask_wraps(s, v, &c, e)) != E_OK)
 		return rc;
-	if (lost && !custody_recover(s, s->root_key, key, copies, is, &c,
+	if (lost && !custody_recover(s, s->root_key, key, row->copies, is, &c,
 			first_holder(v, &c.is)))
 		return E_OK;
 	renamed = custody_name_recovery(s, v, &c) &&
@@ -225,18 +206,18 @@ enum code custody_repair(struct session *s, size_t *n, struct err *e)
 {
 	struct recovery_key key = {0};
 	const struct ca_view *v;
-	json_t *view;
-	enum code rc = session_get(s, "/v1/view", &view, e);
+	struct node_view node;
+	enum code rc = session_node_view(s, &node, e);
 
 	if (rc == E_OK)
 		rc = session_trust(s, &v, e);
 	for (size_t i = 0;
 	     rc == E_OK && v->level >= CA_LEVEL_1_2 && i < v->issuers_n; i++) {
 		const struct ca_issuer *is = &v->issuers[i];
+		struct issuer_view row = node_view_issuer(&node, is->key_id);
 
 		if (recovery_is_shared(is) &&
-		    (rc = repair(
-			 s, v, is, custody_row(view, is), &key, n, e)) == E_OK)
+		    (rc = repair(s, v, is, &row, &key, n, e)) == E_OK)
 			rc = session_trust(s, &v, e);
 	}
 	OPENSSL_cleanse(&key, sizeof(key));

@@ -20,19 +20,13 @@
 
 #define WAIT_MS 10000 /* for the key to reach the nodes */
 
-static bool is_ready(const json_t *row)
+static enum code read_row(struct session *s, const struct ca_issuer *is,
+    struct issuer_view *out, struct err *e)
 {
-	return json_is_true(json_object_get(row, "ready"));
-}
+	struct node_view node;
+	enum code rc = session_node_view(s, &node, e);
 
-/* That issuer in GET /v1/view.  *out is the session's. */
-static enum code read_row(
-    struct session *s, const struct ca_issuer *is, json_t **out, struct err *e)
-{
-	json_t *view;
-	enum code rc = session_get(s, "/v1/view", &view, e);
-
-	*out = rc == E_OK ? custody_row(view, is) : NULL;
+	*out = node_view_issuer(&node, is->key_id);
 	return rc;
 }
 
@@ -45,7 +39,7 @@ static enum code is_there(
 	const struct ca_issuer *is;
 	const struct ca_view *v;
 	struct ca_custody wanted;
-	json_t *row = NULL;
+	struct issuer_view row;
 	enum code rc = session_trust(s, &v, e);
 
 	*there = false;
@@ -60,24 +54,22 @@ static enum code is_there(
 		*kind = ca_key_kind(is->spki);
 	rc = read_row(s, is, &row, e);
 	*there = *kind == ca_key_kind(is->spki) &&
-		 custody_is_held(v, is, row) &&
+		 custody_is_held(v, is, &row) &&
 		 custody_is_same(v, ca_custody_of(v, is), &wanted) &&
 		 !ca_shared_runs_out(v, is, now_s, SHARED_ISSUER_EARLY_S);
 	return rc == E_OK ? shared_cert_compare(s, there, e) : rc;
 }
 
-static enum code report(struct cli_args *a, const json_t *row, bool made,
-    size_t updated, struct err *e)
+static enum code report(struct cli_args *a, const struct issuer_view *row,
+    bool made, size_t updated, struct err *e)
 {
-	size_t holders = json_array_size(json_object_get(row, "holders"));
+	size_t holders = row->holders_n;
 
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:s, s:s, s:O, s:b, s:I}",
-		    "issuer", CA_SHARED_NAME, "key_id",
-		    output_string(row, "key_id"), "not_after",
-		    output_string(row, "not_after"), "holders",
-		    json_object_get(row, "holders"), "created", made, "updated",
-		    (json_int_t)updated);
+		    "issuer", CA_SHARED_NAME, "key_id", row->key_id,
+		    "not_after", row->not_after, "holders", row->holders,
+		    "created", made, "updated", (json_int_t)updated);
 	(void)fprintf(a->out,
 	    "The shared issuer " CA_SHARED_NAME " %s, and its key is on %zu "
 	    "node%s.\n%s",
@@ -96,7 +88,8 @@ static enum code report(struct cli_args *a, const json_t *row, bool made,
 	return E_OK;
 }
 
-enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
+enum code issuer_share_wait(
+    struct session *s, struct issuer_view *row, struct err *e)
 {
 	const struct ca_issuer *is;
 	const struct ca_view *v;
@@ -110,7 +103,7 @@ enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 	shared_cert_warn(s->err, v, NULL);
 	WAIT_LOOP(
 	    w, .what = "the key to reach its holders", .limit_ms = WAIT_MS)
-		if ((rc = read_row(s, is, row, e)) != E_OK || is_ready(*row))
+		if ((rc = read_row(s, is, row, e)) != E_OK || row->ready.yes)
 			return rc;
 	if (ca_custody_of(v, is)->hsm)
 		return err_set(e, E_UNAVAILABLE,
@@ -121,20 +114,19 @@ enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 	    "the shared issuer is signed, but does not issue yet: its key must "
 	    "be on %llu voters, and is on %zu of the nodes. Start the others%s "
 	    "(quorate member list), and run quorate issuer share again",
-	    (unsigned long long)output_number(*row, "holders_needed"),
-	    json_array_size(json_object_get(*row, "holders")),
+	    (unsigned long long)row->holders_needed, row->holders_n,
 	    v->suspended.n > 0 ? ", remove the suspended ones" : "");
 }
 
 static enum code await(struct cli_args *a, struct session *s, bool made,
     size_t updated, struct err *e)
 {
-	json_t *row = NULL;
+	struct issuer_view row;
 	enum code rc = issuer_share_wait(s, &row, e);
 
 	if (rc == E_OK)
 		rc = custody_wait(s, e);
-	return rc == E_OK ? report(a, row, made, updated, e) : rc;
+	return rc == E_OK ? report(a, &row, made, updated, e) : rc;
 }
 
 /* With the root key.  A repair may bring the active issuer's key back. */

@@ -7,10 +7,10 @@
 
 cli_run issuer_share_run;
 
-/* Waits until the newest shared issuer issues.  *row: that issuer in GET
- * /v1/view; the session's.  E_UNAVAILABLE: too few nodes have its key. */
+/* Waits until the newest shared issuer issues.  *row borrows from the
+ * session.  E_UNAVAILABLE: too few nodes have its key. */
 enum code issuer_share_wait(
-    struct session *s, json_t **row, struct err *e) MUST_CHECK;
+    struct session *s, struct issuer_view *row, struct err *e) MUST_CHECK;
 
 /* After `member remove`: that node may still have the key. */
 void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node);

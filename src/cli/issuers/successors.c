@@ -60,16 +60,15 @@ static enum code ask_until_made(struct client *c, const char *path, json_t **out
 }
 
 /* That node and no other, until it is making nothing any more. */
-static enum code ask_node(struct session *s, const struct ca_view *v,
-    const struct ca_node *n, const char *path, json_t **out, struct err *e)
+static enum code ask_node(struct session *s, const struct ca_node *n,
+    const char *path, json_t **out, struct err *e)
 {
-	json_auto_t *view = json_view(v);
 	char name[300] = "";
 	const char *server = name;
 	CLEANUP(client_closep) struct client *c = NULL;
 	enum code rc;
 
-	(void)view_node_server(view_node(view, n->id), name, sizeof(name));
+	(void)view_node_server(n, name, sizeof(name));
 	rc = session_client(s, &server, 1, ANSWER_MS, &c, e);
 	return rc == E_OK ? ask_until_made(c, path, out, e) : rc;
 }
@@ -82,9 +81,8 @@ static enum code of_node(const struct ca_node *n, enum code rc, struct err *e)
 			 (unsigned long long)n->id, SPAN_ARG(n->cluster));
 }
 
-static enum code ask_keys(struct session *s, const struct ca_view *v,
-    const struct ca_node *n, uint32_t kind, struct ca_issuer_keys *out,
-    struct err *e)
+static enum code ask_keys(struct session *s, const struct ca_node *n,
+    uint32_t kind, struct ca_issuer_keys *out, struct err *e)
 {
 	char word[WORDS_MAX], path[WORDS_MAX + 32];
 	json_auto_t *o = NULL;
@@ -95,7 +93,7 @@ static enum code ask_keys(struct session *s, const struct ca_view *v,
 	snprintf(path, sizeof(path), "/v1/issuer-keys%s%s",
 	    kind == CA_KEY_P256 ? "" : "?key=",
 	    kind == CA_KEY_P256 ? "" : words_text(key_words, kind, word));
-	rc = ask_node(s, v, n, path, &o, e);
+	rc = ask_node(s, n, path, &o, e);
 	if (rc == E_OK)
 		rc = read_keys(n, o, out, e);
 	for (size_t i = 0; rc == E_OK && i < out->n; i++)
@@ -290,9 +288,8 @@ static enum code sign_for(struct session *s, const struct ca_view *v,
 		    "of node %llu",
 		    (unsigned long long)n->id);
 	plan.root_key = s->root_key;
-	if ((rc = ask_keys(s, v, n,
-		 w.kind != 0 ? w.kind : successors_kind(v, n), &keys, e)) !=
-	    E_OK)
+	if ((rc = ask_keys(s, n, w.kind != 0 ? w.kind : successors_kind(v, n),
+		 &keys, e)) != E_OK)
 		return rc;
 	if (keys.n == 0)
 		return err_set(e, E_EXHAUSTED,
@@ -488,7 +485,7 @@ enum code successors_check_ml_dsa(
 
 		if (v->nodes[i].removed)
 			continue;
-		one = ask_node(s, v, &v->nodes[i], STATUS_PATH, &o, &why);
+		one = ask_node(s, &v->nodes[i], STATUS_PATH, &o, &why);
 		if (one == E_OK &&
 		    (one = node_status_read(&st, o, &why)) == E_OK &&
 		    !st->lacks_key_types.no)
@@ -529,7 +526,6 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
 	const struct ca_view *v;
 	struct session *s;
-	json_t *view;
 	char what[WORDS_MAX + 80], word[WORDS_MAX];
 	size_t n = 0;
 	struct wish w = {
@@ -545,8 +541,8 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = check_suspended(s, cluster, n, e);
 	if (rc == E_OK && n == 0 && cluster != NULL &&
-	    (rc = session_view(s, &view, e)) == E_OK)
-		rc = view_check_name(view, "clusters", cluster, e);
+	    (rc = session_trust(s, &v, e)) == E_OK)
+		rc = view_check_name(v, "clusters", cluster, e);
 	if (rc == E_OK && n == 0)
 		rc = err_set(e, E_NOTFOUND,
 		    "no issuing node found%s%s (`" LOOK "` shows the issuers)",

@@ -341,15 +341,13 @@ static enum code meet_members(struct following *f, struct err *e)
 	struct session *s = f->s;
 	const struct ca_view *v;
 	struct client *all;
-	json_auto_t *view = NULL;
 	enum code rc = session_known(s, &v, e);
 
 	if (rc != E_OK || v->trust_index == f->met)
 		return rc;
 	session_know_keys(s, v);
-	view = json_view(v);
 	rc = cli_value(f->a, "--server") == NULL
-		 ? everywhere_client(s, view, &all, e)
+		 ? everywhere_client(s, v, &all, e)
 		 : session_client(s, (const char *const *)s->servers,
 		       s->servers_n, 0, &all, e);
 	if (rc != E_OK)

@@ -325,7 +325,6 @@ enum code heir_request(struct heir_place *p, const struct ca_node *lost,
 	char cluster[CA_NAME_MAX + 1];
 	struct join_token t = {.restores = true};
 	const struct ca_view *v;
-	json_t *view = NULL;
 	enum code rc = session_seen(p->s, &v, e);
 
 	(void)snprintf(
@@ -335,9 +334,8 @@ enum code heir_request(struct heir_place *p, const struct ca_node *lost,
 		memcpy(t.hsm_owner,
 		    ca_view_node(v, ca_first_of_line(v, lost->id))->log_key,
 		    sizeof(t.hsm_owner));
-	if (rc == E_OK &&
-	    (rc = session_keep(p->s, view = json_view(v), e)) == E_OK)
-		rc = token_fill(&t, p->s, view, cluster, e);
+	if (rc == E_OK)
+		rc = token_fill(&t, p->s, v, cluster, e);
 	if (rc == E_OK)
 		rc = p->in_chart ? ask_pod(p, &t, r, e)
 				 : ask_here(p, v, lost, &t, r, e);

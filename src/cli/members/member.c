@@ -59,41 +59,37 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 /* ---- remove ---- */
 
-/* The registered record again, now removed; spans borrow from row. */
-static enum code node_from(struct ca_node *n, const json_t *row, struct err *e)
+/* The registered record again, now removed. */
+static struct ca_node removal_of(const struct ca_node *n)
 {
-	n->id = output_number(row, "id");
-	n->cluster = span_str(output_string(row, "cluster"));
-	n->mesh_address = span_str(output_string(row, "mesh_address"));
-	n->removed = true;
-	if (hex_decode(n->mesh_key, sizeof(n->mesh_key),
-		output_string(row, "mesh_key"), NULL) != E_OK ||
-	    hex_decode(n->log_key, sizeof(n->log_key),
-		output_string(row, "log_key"), NULL) != E_OK)
-		return err_set(e, E_INTERNAL,
-		    "the node's record has no valid peer key or log key");
-	return E_OK;
+	struct ca_node gone = {.id = n->id,
+	    .cluster = n->cluster,
+	    .mesh_address = n->mesh_address,
+	    .removed = true};
+
+	memcpy(gone.mesh_key, n->mesh_key, sizeof(gone.mesh_key));
+	memcpy(gone.log_key, n->log_key, sizeof(gone.log_key));
+	return gone;
 }
 
 static enum code run_remove(struct cli_args *a, struct err *e)
 {
 	struct session *s;
-	json_t *view, *row;
+	const struct ca_view *v;
+	const struct ca_node *n;
 	json_auto_t *o = json_object();
 	struct member_removed gone;
-	uint64_t id, index = 0;
+	uint64_t index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
-	    (rc = view_member(view, a->operands[0], &row, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
+	    (rc = view_member(v, a->operands[0], &n, e)) != E_OK)
 		return rc;
-	id = output_number(row, "id");
-	member_removed_begin(&gone, s, id);
+	member_removed_begin(&gone, s, n->id);
 	s->change->commands[0].kind = CA_ADMIN_SET_NODE;
-	if ((rc = node_from(&s->change->commands[0].u.set_node, row, e)) !=
-		E_OK ||
-	    (rc = session_submit(s, s->change->commands, 1, LOOK, &index, e)) !=
-		E_OK)
+	s->change->commands[0].u.set_node = removal_of(n);
+	if ((rc = session_submit(s, s->change->commands, 1, LOOK, &index, e)) !=
+	    E_OK)
 		return rc;
 	member_removed_finish(&gone, s, index, output_words(a), o);
 	json_set(o, "index", json_u64(index));
@@ -153,15 +149,16 @@ static enum code run_transfer(struct cli_args *a, struct err *e)
 {
 	const char *who = a->operands_n > 0 ? a->operands[0] : "0";
 	struct session *s;
-	json_t *view, *row;
+	const struct ca_view *v;
+	const struct ca_node *n;
 	uint64_t to = 0, now = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	/* Only a name needs the view. */
 	if (rc == E_OK && cli_number(who, &to, NULL) != E_OK &&
-	    (rc = session_view(s, &view, e)) == E_OK &&
-	    (rc = view_member(view, who, &row, e)) == E_OK)
-		to = output_number(row, "id");
+	    (rc = session_trust(s, &v, e)) == E_OK &&
+	    (rc = view_member(v, who, &n, e)) == E_OK)
+		to = n->id;
 	if (rc != E_OK || (rc = transfer(s, to, &now, e)) != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)

@@ -162,22 +162,20 @@ static void fill(
 	}
 }
 
-static enum code find_node(const struct request *r, struct session *s,
-    const struct ca_view *v, const struct ca_node **out, struct err *e)
+static enum code find_node(const struct request *r, const struct ca_view *v,
+    const struct ca_node **out, struct err *e)
 {
 	const char *cluster = r->chart.config.cluster;
-	json_t *view = json_view(v), *row = NULL;
-	enum code rc = session_keep(s, view, e);
+	enum code rc = view_member(v, r->node, out, e);
 
-	if (rc != E_OK || (rc = view_member(view, r->node, &row, e)) != E_OK)
+	if (rc != E_OK)
 		return rc;
-	*out = ca_view_node(v, output_number(row, "id"));
 	if (cluster != NULL && !span_eq_str((*out)->cluster, cluster))
 		return err_set(e, E_CONFLICT,
-		    "node %llu is in cluster %s, but the release in that "
+		    "node %llu is in cluster %.*s, but the release in that "
 		    "context is for cluster %s",
-		    (unsigned long long)(*out)->id,
-		    output_string(row, "cluster"), cluster);
+		    (unsigned long long)(*out)->id, SPAN_ARG((*out)->cluster),
+		    cluster);
 	return E_OK;
 }
 
@@ -264,7 +262,7 @@ static enum code run(struct request *r, struct cli_args *a, struct err *e)
 	    r->given.api_addresses_n > 0 ? r->given.api_addresses[0] : r->host,
 	    r->given.api_port, e);
 	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
-	    (rc = find_node(r, s, v, &node, e)) != E_OK)
+	    (rc = find_node(r, v, &node, e)) != E_OK)
 		return rc;
 	s->change->commands[0].kind = CA_ADMIN_SET_ADDRESS;
 	s->change->commands[0].force =

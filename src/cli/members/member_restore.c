@@ -54,20 +54,17 @@ static enum code take_words(const struct cli_args *a, struct err *e)
 
 static enum code find_lost(struct restore *r, struct err *e)
 {
-	json_t *view, *row = NULL;
 	enum code rc = local_enter_if_needed(r->s, e);
 
 	if (rc == E_OK && r->s->local != NULL)
 		local_check(r->s);
 	if (rc != E_OK || (rc = session_trust(r->s, &r->v, e)) != E_OK ||
-	    (rc = session_keep(r->s, view = json_view(r->v), e)) != E_OK ||
-	    (rc = view_member(view, r->a->operands[0], &row, e)) != E_OK)
+	    (rc = view_member(r->v, r->a->operands[0], &r->lost, e)) != E_OK)
 		return rc;
-	r->lost = ca_view_node(r->v, output_number(row, "id"));
 	r->s->change->commands[0] = (struct ca_admin){.kind = CA_ADMIN_RESTORE,
 	    .force = cli_flag(r->a, "--force"),
 	    .u.restore = {.lost = r->lost->id,
-		.heir.id = view_next_node(view),
+		.heir.id = view_next_node(r->v),
 		.survivor = ca_survivor_of(r->v, r->lost->id)}};
 	if (r->s->change->commands[0].u.restore.survivor != 0)
 		r->s->change->commands[0].u.restore.settled_index =

@@ -22,6 +22,7 @@
 #include "cli/session/view.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
+#include "json/json.h"
 
 #define LOOK "quorate operator list"
 
@@ -33,36 +34,32 @@ static const struct column rows[] = {
 };
 
 /* All keys of one kind begin alike: their hashes do not. */
-static void add_sum(json_t *operator)
+static json_t *row_of(const struct cli_args *a, const struct ca_operator *op)
 {
-	char hex[2 * SHA256_LEN + 1] = "";
+	json_t *row = json_operator(op);
 	uint8_t sum[SHA256_LEN];
-	CLEANUP(buf_free) struct buf spki = {0};
 
-	if (base64_decode(&spki, span_str(output_string(operator, "spki")),
-		BASE64_STD, NULL) == E_OK) {
-		sha256_of(sum, buf_span(&spki));
-		hex_encode(hex, sum, sizeof(sum));
-	}
-	json_object_set_new(operator, "sha256", json_string(hex));
+	sha256_of(sum, op->spki);
+	if (a->form == FORM_TABLE)
+		json_set(row, "sha256", json_hex(sum, sizeof(sum)));
+	return row;
 }
 
 static enum code run_list(struct cli_args *a, struct err *e)
 {
+	json_auto_t *live = json_array();
+	const struct ca_view *v;
 	struct session *s;
-	json_t *view, *live, *row;
-	size_t i;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
-	live = view_live(view, "operators");
-	json_array_foreach(live, i, row)
-	{
-		if (a->form == FORM_TABLE)
-			add_sum(row);
-	}
-	return output_list(a, live, rows, "No operator is registered.", e);
+	for (size_t i = 0; rc == E_OK && i < v->operators_n; i++)
+		if (!v->operators[i].removed)
+			rc = json_add_row(live, row_of(a, &v->operators[i]), e);
+	return rc == E_OK
+		   ? output_list(a, live, rows, "No operator is registered.", e)
+		   : rc;
 }
 
 /* ---- Roles ---- */
@@ -185,21 +182,6 @@ static enum code make_folder(const struct session *s, const char *dir,
 	return rc == E_OK ? operator_folder_make(dir, &o, spki, e) : rc;
 }
 
-/* Whose key is that already?  NULL: nobody's. */
-static const char *owner_of(json_t *view, struct span spki)
-{
-	CLEANUP(buf_free) struct buf text = {0};
-	const char *name = NULL;
-	const json_t *row;
-
-	if (base64_encode(&text, spki, BASE64_STD) && buf_add_u8(&text, 0)) {
-		row = output_find(
-		    view_live(view, "operators"), "spki", (const char *)text.p);
-		name = row != NULL ? output_string(row, "name") : NULL;
-	}
-	return name;
-}
-
 static enum code submit(struct cli_args *a, struct session *s,
     const struct ca_operator *op, uint64_t *index, struct err *e)
 {
@@ -231,13 +213,14 @@ static enum code submit(struct cli_args *a, struct session *s,
 static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
     struct ca_operator *op, struct buf *spki, uint64_t *index, struct err *e)
 {
-	const char *name = a->operands[0], *owner = NULL;
+	const char *name = a->operands[0];
+	const struct ca_operator *owner;
 	struct operator_token_key key;
 	enum code rc = key_uri_take_operator(a, &key, e);
 	char key_dir[PATH_MAX];
 	bool made, apart = (op->roles & CA_ROLE_ADMIN) != 0 &&
 			   root_key_dir_to_note(a, s, key_dir);
-	json_t *view;
+	const struct ca_view *v;
 
 	if (rc == E_OK)
 		rc = make_folder(
@@ -248,11 +231,12 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 		err_wrap(e, rc, "%s already exists", dir);
 	EVP_PKEY_free(key.key);
 	op->spki = buf_span(spki);
-	if (rc == E_OK && (rc = session_view(s, &view, e)) == E_OK &&
-	    (owner = owner_of(view, op->spki)) != NULL &&
-	    strcmp(owner, name) != 0)
+	if (rc == E_OK && (rc = session_trust(s, &v, e)) == E_OK &&
+	    (owner = ca_view_operator(v, op->spki)) != NULL &&
+	    !owner->removed && !span_eq_str(owner->name, name))
 		return err_set(e, E_EXISTS,
-		    "%s is the directory of operator %s", dir, owner);
+		    "%s is the directory of operator %.*s", dir,
+		    SPAN_ARG(owner->name));
 	if (rc == E_OK && made)
 		rc = give_trust(s, dir, e);
 	if (rc == E_OK)
@@ -301,34 +285,19 @@ static enum code run_add(struct cli_args *a, struct err *e)
 
 /* ---- remove ---- */
 
-static uint32_t roles_from(const json_t *row)
-{
-	struct span names[8];
-	struct err ignored;
-	uint32_t roles = 0;
-	size_t n = view_spans(json_object_get(row, "roles"), names, 8);
-
-	for (size_t i = 0; i < n; i++)
-		if (role_bit(names[i], &roles, &ignored) != E_OK)
-			continue;
-	return roles;
-}
-
 /* Nodes are approved by an administrator who has the root key, and no node
  * knows who that is.  Is it whoever removes this one?  Of the last one the
  * nodes say more. */
 static enum code root_key_stays(const struct cli_args *a, struct session *s,
-    json_t *view, const struct ca_operator *gone, struct err *e)
+    const struct ca_view *v, const struct ca_operator *gone, struct err *e)
 {
-	json_t *live = view_live(view, "operators"), *row;
 	CLEANUP(buf_free) struct buf key = {0}, own = {0};
-	size_t i, admins = 0;
+	size_t admins = 0;
 	bool stays;
 
-	json_array_foreach(live, i, row)
-	{
-		admins += (roles_from(row) & CA_ROLE_ADMIN) != 0;
-	}
+	for (size_t i = 0; i < v->operators_n; i++)
+		admins += !v->operators[i].removed &&
+			  (v->operators[i].roles & CA_ROLE_ADMIN) != 0;
 	stays = datadir_get_private(s->dir, "root.key", &key, NULL) == E_OK &&
 		pki_key_spki(&own, s->key, NULL) == E_OK &&
 		!span_eq(buf_span(&own), gone->spki);
@@ -348,23 +317,18 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 {
 	struct ca_operator op = {
 	    .name = span_str(a->operands[0]), .removed = true};
+	const struct ca_operator *had;
+	const struct ca_view *v;
 	struct session *s;
-	json_t *view, *row;
-	CLEANUP(buf_free) struct buf spki = {0};
 	uint64_t index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
+	    (rc = view_need_operator(v, a->operands[0], &had, e)) != E_OK)
 		return rc;
-	if ((rc = view_need(view, "operators", a->operands[0], &row, e)) !=
-	    E_OK)
-		return rc;
-	rc = base64_decode(
-	    &spki, span_str(output_string(row, "spki")), BASE64_STD, e);
-	op.spki = buf_span(&spki);
-	op.roles = roles_from(row);
-	if (rc == E_OK)
-		rc = root_key_stays(a, s, view, &op, e);
+	op.spki = had->spki;
+	op.roles = had->roles;
+	rc = root_key_stays(a, s, v, &op, e);
 	return rc == E_OK ? submit(a, s, &op, &index, e) : rc;
 }
 

@@ -12,6 +12,7 @@
 #include "cli/policy/changes.h"
 #include "cli/policy/settings.h"
 #include "cli/session/view.h"
+#include "json/json.h"
 
 #define LOOK "quorate cluster list"
 
@@ -27,62 +28,45 @@ static const struct column rows[] = {
 
 /* ---- list ---- */
 
-/* Key ids in place of whole keys, for the table. */
-static void add_kids(json_t *cluster)
+/* The table has key ids in place of whole keys. */
+static json_t *row_of(const struct cli_args *a, const struct ca_cluster *c)
 {
-	json_t *kids = json_array(), *row;
-	json_t *keys = json_object_get(cluster, "keys");
-	size_t i;
+	json_t *row = json_cluster(c), *kids;
 
-	json_array_foreach(keys, i, row)
-	{
-		const char *kid = output_string(row, "kid");
+	if (a->form != FORM_TABLE)
+		return row;
+	kids = json_array();
+	for (size_t i = 0; i < c->keys_n; i++) {
+		struct span kid = c->keys[i].kid;
 		char text[40];
 
-		snprintf(text, sizeof(text), "%s%s%.12s",
-		    output_string(row, "alg"), kid[0] != '\0' ? ":" : "", kid);
+		snprintf(text, sizeof(text), "%.*s%s%.*s",
+		    SPAN_ARG(c->keys[i].alg), kid.len > 0 ? ":" : "",
+		    kid.len < 12 ? (int)kid.len : 12, (const char *)kid.p);
 		json_array_append_new(kids, json_string(text));
 	}
-	json_object_set_new(cluster, "kids", kids);
+	json_set(row, "kids", kids);
+	return row;
 }
 
 static enum code run_list(struct cli_args *a, struct err *e)
 {
+	json_auto_t *live = json_array();
+	const struct ca_view *v;
 	struct session *s;
-	json_t *view, *live, *row;
-	size_t i;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
-	live = view_live(view, "clusters");
-	json_array_foreach(live, i, row)
-	{
-		if (a->form == FORM_TABLE)
-			add_kids(row);
-	}
-	return output_list(a, live, rows, "No cluster is registered.", e);
+	for (size_t i = 0; rc == E_OK && i < v->clusters_n; i++)
+		if (!v->clusters[i].removed)
+			rc = json_add_row(live, row_of(a, &v->clusters[i]), e);
+	return rc == E_OK
+		   ? output_list(a, live, rows, "No cluster is registered.", e)
+		   : rc;
 }
 
 /* ---- add, set-jwks, remove ---- */
-
-/* What is registered, without the keys; spans borrow from row. */
-static void cluster_from(struct ca_cluster *c, const json_t *row)
-{
-	c->name = span_str(output_string(row, "name"));
-	c->issuer = span_str(output_string(row, "issuer"));
-	c->api_address = span_str(output_string(row, "api_address"));
-	c->audiences_n = view_spans(
-	    json_object_get(row, "audiences"), c->audiences, CA_LIST_MAX);
-	c->aliases_n = view_spans(
-	    json_object_get(row, "aliases"), c->aliases, CA_LIST_MAX);
-	c->namespaces_n = view_spans(
-	    json_object_get(row, "namespaces"), c->namespaces, CA_LIST_MAX);
-	c->vm_namespaces_n = view_spans(json_object_get(row, "vm_namespaces"),
-	    c->vm_namespaces, CA_LIST_MAX);
-	c->keys_by_node = json_is_true(json_object_get(row, "keys_by_node"));
-	c->token_review = json_is_true(json_object_get(row, "token_review"));
-}
 
 /* An option that is given replaces what is registered. */
 static enum code list_option(const struct cli_args *a, const char *name,
@@ -147,29 +131,6 @@ static enum code take_options(
 	if (c->audiences_n == 0) {
 		c->audiences[0] = span_str("istio-ca");
 		c->audiences_n = 1;
-	}
-	return rc;
-}
-
-/* The keys that are registered; keep holds what they point to. */
-static enum code keep_keys(
-    struct ca_cluster *c, const json_t *had, struct buf *keep, struct err *e)
-{
-	const json_t *keys = json_object_get(had, "keys"), *row;
-	enum code rc = E_OK;
-	size_t i;
-
-	json_array_foreach(keys, i, row)
-	{
-		struct ca_token_key *k = &c->keys[c->keys_n];
-
-		if (rc != E_OK || c->keys_n == CA_LIST_MAX)
-			break;
-		k->kid = span_str(output_string(row, "kid"));
-		k->alg = span_str(output_string(row, "alg"));
-		rc = base64_decode(&keep[c->keys_n],
-		    span_str(output_string(row, "spki")), BASE64_STD, e);
-		k->spki = buf_span(&keep[c->keys_n++]);
 	}
 	return rc;
 }
@@ -249,18 +210,18 @@ enum edit { CHANGE_ADD, CHANGE_SET, CHANGE_REMOVE };
 
 /* With the node that set them, which may have been captured: an operator's
  * signature must not bring them back. */
-static bool keys_ended(json_t *view, const json_t *cluster)
+static bool keys_ended(const struct ca_view *v, const struct ca_cluster *c)
 {
-	uint64_t by = output_number(cluster, "keys_node");
+	const struct ca_node *by = ca_view_node(v, c->keys_node);
 
-	return by != 0 && view_node(view, by) == NULL;
+	return c->keys_node != 0 && (by == NULL || by->removed);
 }
 
 /* Does the registry allow the change?  Fills in what stays. */
-static enum code start_from(struct ca_cluster *c, json_t *view,
-    const char *name, enum edit change, struct buf *keep, struct err *e)
+static enum code start_from(struct ca_cluster *c, const struct ca_view *v,
+    const char *name, enum edit change, struct err *e)
 {
-	json_t *had = view_named(view, "clusters", name);
+	const struct ca_cluster *had = view_cluster(v, name);
 	enum code rc = E_OK;
 
 	c->name = span_str(name);
@@ -271,13 +232,15 @@ static enum code start_from(struct ca_cluster *c, json_t *view,
 		    "set %s` to change it",
 		    name, name);
 	if (change != CHANGE_ADD)
-		rc = view_need(view, "clusters", name, &had, e);
+		rc = view_need_cluster(v, name, &had, e);
 	if (rc != E_OK || change == CHANGE_ADD)
 		return rc;
-	cluster_from(c, had);
+	*c = *had;
+	c->keys_node = 0; /* the log assigns it */
 	c->removed = change == CHANGE_REMOVE;
-	return c->removed || keys_ended(view, had) ? E_OK
-						   : keep_keys(c, had, keep, e);
+	if (c->removed || keys_ended(v, had))
+		c->keys_n = 0;
+	return E_OK;
 }
 
 static enum code print_change(struct cli_args *a, const struct ca_cluster *c,
@@ -317,17 +280,16 @@ static enum code run_change(struct cli_args *a, enum edit change, struct err *e)
 	const char *name = a->operands[0];
 	struct session *s;
 	struct ca_cluster *c;
-	struct buf keep[CA_LIST_MAX] = {{0}};
 	struct jwks *j = NULL;
-	json_t *view;
+	const struct ca_view *v;
 	uint64_t index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
 	s->change->commands[0].kind = CA_ADMIN_SET_CLUSTER;
 	c = &s->change->commands[0].u.set_cluster;
-	rc = start_from(c, view, name, change, keep, e);
+	rc = start_from(c, v, name, change, e);
 	if (rc == E_OK && change != CHANGE_REMOVE)
 		rc = take_options(a, c, e);
 	if (rc == E_OK && change != CHANGE_REMOVE)
@@ -339,8 +301,6 @@ static enum code run_change(struct cli_args *a, enum edit change, struct err *e)
 	if (rc == E_OK)
 		rc = print_change(a, c, change, index, e);
 	jwks_free(j);
-	for (size_t i = 0; i < CA_LIST_MAX; i++)
-		buf_free(&keep[i]);
 	return rc;
 }
 

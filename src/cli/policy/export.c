@@ -103,7 +103,7 @@ static enum code add_profile(
 
 	buf_printf(out, "\n  %.*s:", SPAN_ARG(p->name));
 	if (p->usages == 0)
-		json_array_clear(json_object_get(row, "usages"));
+		json_set(row, "usages", json_array());
 	json_set(row, "not_for_istio",
 	    json_boolean((p->keys & CA_KEYS_NOT_FOR_ISTIO) != 0));
 	rc = add_keys(out, cli_profile, row, e);
@@ -120,40 +120,51 @@ static enum code add_profile(
 	return rc;
 }
 
+static enum code add_all(
+    struct buf *out, const struct ca_view *v, struct err *e)
+{
+	json_auto_t *policy = json_policy(&v->policy);
+	enum code rc = json_failed(policy) ? err_nomem(e) : E_OK;
+	size_t len;
+
+	add_policy(out, policy);
+	buf_add_str(out, "\nclusters:");
+	len = out->len;
+	for (size_t i = 0; rc == E_OK && i < v->clusters_n; i++) {
+		json_auto_t *row = json_cluster(&v->clusters[i]);
+
+		if (json_failed(row))
+			return err_nomem(e);
+		if (!v->clusters[i].removed)
+			rc = add_cluster(out, &v->clusters[i], row, e);
+	}
+	buf_printf(out, "%s\nprofiles:%s", len == out->len ? " {}" : "",
+	    v->profiles_n == 0 ? " {}" : "");
+	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++) {
+		json_auto_t *row = json_profile(&v->profiles[i]);
+
+		rc = json_failed(row)
+			 ? err_nomem(e)
+			 : add_profile(out, &v->profiles[i], row, e);
+	}
+	return rc == E_OK ? buf_check(out, e) : rc;
+}
+
 static enum code run(struct cli_args *a, struct err *e)
 {
 	const struct ca_view *v;
 	CLEANUP(buf_free) struct buf out = {0};
 	struct session *s;
-	json_t *view;
-	size_t len;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
-	    (rc = session_seen(s, &v, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
+	    (rc = add_all(&out, v, e)) != E_OK)
 		return rc;
-	add_policy(&out, json_object_get(view, "policy"));
-	buf_add_str(&out, "\nclusters:");
-	len = out.len;
-	for (size_t i = 0; rc == E_OK && i < v->clusters_n; i++)
-		if (!v->clusters[i].removed)
-			rc = add_cluster(&out, &v->clusters[i],
-			    json_array_get(
-				json_object_get(view, "clusters"), i),
-			    e);
-	buf_printf(&out, "%s\nprofiles:%s", len == out.len ? " {}" : "",
-	    v->profiles_n == 0 ? " {}" : "");
-	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++)
-		rc = add_profile(&out, &v->profiles[i],
-		    json_array_get(json_object_get(view, "profiles"), i), e);
-	if (rc == E_OK)
-		rc = buf_check(&out, e);
-	if (rc == E_OK && a->form == FORM_JSON)
-		rc = output_pack(
+	if (a->form == FORM_JSON)
+		return output_pack(
 		    a, e, "{s:o}", "yaml", json_span(buf_span(&out)));
-	else if (rc == E_OK)
-		fprintf(a->out, "%.*s\n", SPAN_ARG(out));
-	return rc;
+	fprintf(a->out, "%.*s\n", SPAN_ARG(out));
+	return E_OK;
 }
 
 const struct cli_command cli_export[] = {

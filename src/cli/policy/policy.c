@@ -10,15 +10,15 @@
 #define LOOK "quorate policy get"
 
 /* For the table only: a count of 0 means that admin_signatures applies. */
-static void mark_inherited(json_t *policy)
+static void mark_inherited(json_t *policy, const struct ca_policy *p)
 {
-	unsigned long long admins = output_number(policy, "admin_signatures");
+	unsigned long long admins = p->admin_signatures;
 
 	for (size_t i = 0; i < POLICY_SETTINGS; i++) {
 		const struct policy_setting *s = &policy_settings[i];
 
 		if (s->kind == SETTING_SIGNATURES &&
-		    output_number(policy, s->name) == 0)
+		    policy_value_get(p, s).number == 0)
 			json_object_set_new(policy, s->name,
 			    json_sprintf(
 				"%llu, inherited from --admin-signatures",
@@ -39,17 +39,19 @@ static enum code show(struct cli_args *a, struct session *s, struct err *e)
 	struct column fields[POLICY_SETTINGS + 2] = {
 	    {"version", "version", AS_IS}};
 	const struct policy_setting *all[POLICY_SETTINGS];
-	json_t *view, *policy;
-	enum code rc = session_view(s, &view, e);
+	json_auto_t *policy = NULL;
+	const struct ca_view *v;
+	enum code rc = session_trust(s, &v, e);
 
 	if (rc != E_OK)
 		return rc;
 	policy_settings_in(POLICY_IN_TABLE, all);
 	for (size_t i = 0; i < POLICY_SETTINGS; i++)
 		fields[1 + i] = column_of(all[i]);
-	policy = json_object_get(view, "policy");
+	if (json_failed(policy = json_policy(&v->policy)))
+		return err_nomem(e);
 	if (a->form != FORM_JSON)
-		mark_inherited(policy);
+		mark_inherited(policy, &v->policy);
 	return output_object(a, policy, fields, e);
 }
 
@@ -113,6 +115,7 @@ const struct cli_command cli_policy[] = {
 	"change the given settings and keep the others", run_set,
 	{
 #include "ca/model/policy.def"
+#include "json/json.h"
 	    CLI_GROUP("Preview"), DRY_RUN_OPTION, {0}},
 	.page = "docs/how-to/gitops.md",
 	.examples =

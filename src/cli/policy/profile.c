@@ -23,6 +23,7 @@
 #include "cli/session/session.h"
 #include "cli/policy/settings.h"
 #include "cli/session/view.h"
+#include "json/json.h"
 
 #define LOOK "quorate profile list"
 /* 30 characters in all: some clients of EST take no longer password. */
@@ -52,45 +53,49 @@ static const struct column subject_rows[] = {
     {NULL, NULL, 0},
 };
 
-static void add_columns(json_t *row)
+static void append_all(json_t *list, const struct span *texts, size_t n)
 {
-	json_t *who = json_copy(json_object_get(row, "accounts"));
-	json_t *names = json_copy(json_object_get(row, "dns"));
-	json_t *doors = json_object_get(row, "doors"), *client;
-	size_t i;
+	for (size_t i = 0; i < n; i++)
+		json_array_append_new(list, json_span(texts[i]));
+}
 
-	json_array_foreach(json_object_get(row, "clients"), i, client)
-	{
-		json_array_append(who, json_object_get(client, "name"));
-	}
-	json_array_extend(names, json_object_get(row, "ip"));
-	json_array_extend(names, json_object_get(row, "workloads"));
-	json_array_extend(names, json_object_get(row, "emails"));
-	json_object_set_new(row, "who", who);
-	json_object_set_new(row, "names", names);
-	json_object_set_new(row, "where",
-	    json_array_size(doors) > 0 ? json_incref(doors)
-				       : json_string("(mesh)"));
+static void add_columns(json_t *row, const struct ca_profile *p)
+{
+	json_t *who = json_spans(p->accounts, p->accounts_n);
+	json_t *names = json_spans(p->dns, p->dns_n);
+
+	for (size_t i = 0; i < p->clients_n; i++)
+		append_all(who, &p->clients[i].name, 1);
+	append_all(names, p->networks, p->networks_n);
+	append_all(names, p->identities, p->identities_n);
+	append_all(names, p->emails, p->emails_n);
+	json_set(row, "who", who);
+	json_set(row, "names", names);
+	json_set(row, "where",
+	    p->doors != 0 ? json_words(door_words, p->doors)
+			  : json_string("(mesh)"));
 }
 
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
 	const struct column *columns = rows;
-	json_t *view, *all;
+	json_auto_t *all = json_array();
+	const struct ca_view *v;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
-	all = json_object_get(view, "profiles");
-	for (size_t i = 0; a->form != FORM_JSON && i < json_array_size(all);
-	     i++) {
-		json_t *row = json_array_get(all, i);
+	for (size_t i = 0; i < v->profiles_n; i++) {
+		const struct ca_profile *p = &v->profiles[i];
+		json_t *row = json_profile(p);
 
-		add_columns(row);
-		if (json_array_size(json_object_get(row, "subject")) > 0 ||
-		    json_array_size(json_object_get(row, "allow_subject")) > 0)
+		if (a->form != FORM_JSON)
+			add_columns(row, p);
+		if (p->subject_n > 0 || p->allowed_subject_n > 0)
 			columns = subject_rows;
+		if ((rc = json_add_row(all, row, e)) != E_OK)
+			return rc;
 	}
 	return output_list(a, all, columns,
 	    "No profile exists: workloads get no DNS names, and all enrollment "
@@ -233,13 +238,11 @@ static enum code begin(
 	const struct ca_profile *had;
 	const struct ca_view *v;
 	struct session *s;
-	json_t *view, *row;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc == E_OK && !may_be_new &&
-	    (rc = session_view(s, &view, e)) == E_OK)
-		rc = view_need(view, "profiles", a->operands[0], &row, e);
-	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
+	    (!may_be_new &&
+		(rc = view_need_profile(v, a->operands[0], e)) != E_OK))
 		return rc;
 	had = ca_view_profile(v, name);
 	s->change->commands[0].kind = CA_ADMIN_SET_PROFILE;

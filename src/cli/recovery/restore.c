@@ -334,12 +334,10 @@ static void tell(const struct restoring *w)
 /* A restore may be meant for a new cluster. */
 static void warn_of_cluster(const struct restoring *w)
 {
-	json_auto_t *view = json_view(w->lost.recovery.view);
-	json_t *row;
 	struct err why;
 
-	if (view != NULL &&
-	    view_need(view, "clusters", w->cluster, &row, &why) != E_OK) {
+	if (view_check_name(
+		w->lost.recovery.view, "clusters", w->cluster, &why) != E_OK) {
 		(void)err_wrap(&why, why.code, "warning: in the backup");
 		output_error(w->lost.a->err, why.text);
 	}

@@ -132,19 +132,19 @@ enum code rotation_await_roots(
 	    e);
 }
 
-static bool publishes_roots(json_t *view, uint64_t index)
+static bool publishes_roots(const json_t *answer, uint64_t index)
 {
-	json_t *why = json_object_get(json_object_get(view, "lacking"), "why");
+	struct node_view node = node_view_of(answer);
 	const char *place;
 	json_t *word;
 
-	json_object_foreach(json_object_get(why, "roots"), place, word)
+	json_object_foreach(node.lacks_roots, place, word)
 	{
 		if (json_is_string(word) &&
 		    strcmp(json_string_value(word), "outdated") == 0)
 			return false;
 	}
-	return everywhere_is_out(view, index, EVERYWHERE_ROOTS);
+	return everywhere_is_out(&node, index, EVERYWHERE_ROOTS);
 }
 
 /* Is some node silent, while every other one publishes the current roots?  It
@@ -156,13 +156,11 @@ static bool only_silence_remains(struct session *s)
 	size_t silent = 0;
 	json_t *view;
 	struct err why;
-	bool ok = session_view(s, &view, &why) == E_OK &&
-		  everywhere_client(s, view, &c, &why) == E_OK &&
-		  session_seen(s, &v, &why) == E_OK;
+	bool ok = session_trust(s, &v, &why) == E_OK &&
+		  everywhere_client(s, v, &c, &why) == E_OK;
 
 	for (size_t i = 0; ok && i < client_servers(c); i++) {
-		enum code rc =
-		    client_get_json_at(c, i, "/v1/view", &view, NULL);
+		enum code rc = client_get_json_at(c, i, VIEW_PATH, &view, NULL);
 
 		if (rc != E_OK) {
 			ok = rc == E_UNAVAILABLE || rc == E_TIMEOUT;

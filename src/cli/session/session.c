@@ -470,3 +470,13 @@ enum code session_seen(
 		*out = standing_view(s, *out);
 	return rc;
 }
+
+enum code session_node_view(
+    struct session *s, struct node_view *out, struct err *e)
+{
+	json_t *answer = NULL;
+	enum code rc = session_get(s, VIEW_PATH, &answer, e);
+
+	*out = node_view_of(rc == E_OK ? answer : NULL);
+	return rc;
+}

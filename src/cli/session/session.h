@@ -7,6 +7,7 @@
 
 #include "ca/ca.h"
 #include "cli/answers/node_status.h"
+#include "cli/answers/node_view.h"
 #include "cli/cli.h"
 #include "client/client.h"
 #include "pki/pki.h"
@@ -121,6 +122,9 @@ enum code session_status(struct session *s, const struct node_status **out,
 /* The same of one that has just heard from a quorum. */
 enum code session_status_confirmed(struct session *s,
     const struct node_status **out, struct err *e) MUST_CHECK;
+/* That server's own state.  *out borrows from the session. */
+enum code session_node_view(
+    struct session *s, struct node_view *out, struct err *e) MUST_CHECK;
 /* The view of r, which the session keeps, so that commands can borrow from it.
  */
 enum code session_keep_view(struct session *s, struct ca_replay *r,

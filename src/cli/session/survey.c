@@ -109,9 +109,7 @@ void survey_list_members(
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		const struct ca_node *n = &v->nodes[i];
 
-		if (!n->removed && n->api_addresses_n > 0 &&
-		    server_name(n->api_addresses[0], n->api_port, server,
-			sizeof(server)))
+		if (!n->removed && view_node_server(n, server, sizeof(server)))
 			list_add(out, server, n->id);
 	}
 	for (size_t i = 0; i < s->servers_n; i++)

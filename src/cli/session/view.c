@@ -5,204 +5,207 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "base/values.h"
 #include "cli/term/look.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
-static bool removed(const json_t *row)
+/* Nothing has that name.  n has tried all that there are. */
+static enum code nobody(const struct near *n, const char *what, struct err *e)
 {
-	return json_is_true(json_object_get(row, "removed"));
-}
-
-json_t *view_named(json_t *view, const char *list, const char *name)
-{
-	return output_find(view_live(view, list), "name", name);
-}
-
-json_t *view_node(json_t *view, uint64_t id)
-{
-	json_t *nodes = view_live(view, "nodes"), *row;
-	size_t i;
-
-	json_array_foreach(nodes, i, row)
-	{
-		if (output_number(row, "id") == id)
-			return row;
-	}
-	return NULL;
-}
-
-/* ---- What an operator calls something ---- */
-
-/* Nothing has that name: is there one like it? */
-static enum code nobody(const json_t *rows, const char *field, const char *what,
-    const char *word, struct err *e)
-{
-	struct near n = {.word = word};
 	char hint[NEAR_SIZE];
-	const json_t *row;
-	size_t i;
 
-	json_array_foreach(rows, i, row)
-	{
-		near_try(&n, output_string(row, field));
-	}
 	return err_set(e, E_NOTFOUND,
-	    "there is no %s %s%s `quorate %s list` shows them", what, word,
-	    n.best != NULL ? near_hint(&n, hint) : ":",
+	    "there is no %s %s%s `quorate %s list` shows them", what, n->word,
+	    n->best != NULL ? near_hint(n, hint) : ":",
 	    strcmp(what, "node") == 0 ? "member" : what);
 }
 
-enum code view_member(
-    json_t *view, const char *word, json_t **out, struct err *e)
+/* ---- Clusters, operators and profiles ---- */
+
+const struct ca_cluster *view_cluster(const struct ca_view *v, const char *name)
 {
-	json_t *nodes = view_live(view, "nodes"), *row;
-	size_t i, n = 0;
+	const struct ca_cluster *c = ca_view_cluster(v, span_str(name));
+
+	return c != NULL && !c->removed ? c : NULL;
+}
+
+enum code view_need_cluster(const struct ca_view *v, const char *name,
+    const struct ca_cluster **out, struct err *e)
+{
+	struct near near = {.word = name};
+
+	if ((*out = view_cluster(v, name)) != NULL)
+		return E_OK;
+	for (size_t i = 0; i < v->clusters_n; i++)
+		if (!v->clusters[i].removed)
+			near_try_span(&near, v->clusters[i].name);
+	return nobody(&near, "cluster", e);
+}
+
+enum code view_need_operator(const struct ca_view *v, const char *name,
+    const struct ca_operator **out, struct err *e)
+{
+	struct near near = {.word = name};
+
+	for (size_t i = 0; i < v->operators_n; i++) {
+		*out = &v->operators[i];
+		if ((*out)->removed)
+			continue;
+		if (span_eq_str((*out)->name, name))
+			return E_OK;
+		near_try_span(&near, (*out)->name);
+	}
+	return nobody(&near, "operator", e);
+}
+
+enum code view_need_profile(
+    const struct ca_view *v, const char *name, struct err *e)
+{
+	struct near near = {.word = name};
+
+	if (ca_view_profile(v, span_str(name)) != NULL)
+		return E_OK;
+	for (size_t i = 0; i < v->profiles_n; i++)
+		near_try_span(&near, v->profiles[i].name);
+	return nobody(&near, "profile", e);
+}
+
+/* ---- Nodes ---- */
+
+enum code view_member(const struct ca_view *v, const char *word,
+    const struct ca_node **out, struct err *e)
+{
+	struct near near = {.word = word};
+	size_t n = 0;
 	char *end;
 	uint64_t id = strtoull(word, &end, 10);
 
-	*out = end != word && *end == '\0' ? view_node(view, id) : NULL;
-	if (*out != NULL)
+	*out = end != word && *end == '\0' ? ca_view_node(v, id) : NULL;
+	if (*out != NULL && !(*out)->removed)
 		return E_OK;
-	json_array_foreach(nodes, i, row)
-	{
-		if (strcmp(output_string(row, "cluster"), word) != 0)
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		if (v->nodes[i].removed)
 			continue;
-		*out = row;
-		n++;
+		near_try_span(&near, v->nodes[i].cluster);
+		if (span_eq_str(v->nodes[i].cluster, word)) {
+			*out = &v->nodes[i];
+			n++;
+		}
 	}
 	if (n > 1)
 		return err_set(e, E_CONFLICT,
 		    "cluster %s has %zu nodes: give an id (`quorate member "
 		    "list` shows them)",
 		    word, n);
-	return n == 1 ? E_OK : nobody(nodes, "cluster", "node", word, e);
+	return n == 1 ? E_OK : nobody(&near, "node", e);
 }
 
-enum code view_need(json_t *view, const char *list, const char *name,
-    json_t **out, struct err *e)
+uint64_t view_next_node(const struct ca_view *v)
 {
-	char what[20];
+	uint64_t most = 0;
 
-	*out = view_named(view, list, name);
-	snprintf(what, sizeof(what), "%.*s", (int)strlen(list) - 1, list);
-	return *out != NULL
-		   ? E_OK
-		   : nobody(view_live(view, list), "name", what, name, e);
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (v->nodes[i].id > most)
+			most = v->nodes[i].id;
+	return most + 1;
 }
+
+/* ---- Issuers ---- */
 
 /* As tables show it, or longer. */
-static bool is_key_id(const char *id, const char *word)
+static bool is_key_id(const struct ca_issuer *is, const char *word)
 {
-	char digits[2 * CA_KEY_ID_LEN + 1];
+	char digits[2 * CA_KEY_ID_LEN + 1], id[2 * CA_KEY_ID_LEN + 1];
 	size_t len = hex_spelled(digits, sizeof(digits), span_str(word));
 
-	return len > 0 && strncmp(id, digits, len) == 0 &&
-	       (len >= LOOK_HASH_LEN || id[len] == '\0');
-}
-
-bool view_issuer_is_over(const json_t *row)
-{
-	const char *end = output_string(row, "not_after");
-	char now[32];
-
-	time_text_s(now, clock_unix_ms() / 1000);
-	return strcmp(output_string(row, "state"), "revoked") == 0 ||
-	       (end[0] != '\0' && strcmp(end, now) <= 0);
+	hex_encode(id, is->key_id, CA_KEY_ID_LEN);
+	return len >= LOOK_HASH_LEN && strncmp(id, digits, len) == 0;
 }
 
 /* A node has one for each year, and an istiod may still sign with the CA before
  * its last one. */
-static bool is_meant(const json_t *row, const char *word, const char *state)
+static bool is_meant(
+    const struct ca_issuer *is, const char *word, enum ca_issuer_state to)
 {
-	if (is_key_id(output_string(row, "key_id"), word))
+	if (is_key_id(is, word))
 		return true;
-	if (strcmp(output_string(row, "name"), word) != 0)
+	if (!span_eq_str(is->name, word))
 		return false;
 	/* A selection also takes what others renewed of an ended issuer's. */
-	return state[0] == '\0' ||
-	       (!view_issuer_is_over(row) && strcmp(output_string(row, "state"), state) != 0);
+	return to == CA_ISSUER_ACTIVE ||
+	       (is->state != to && is->state != CA_ISSUER_REVOKED &&
+		   is->not_after_s > clock_unix_ms() / 1000);
 }
 
-enum code view_issuers(json_t *view, const char *word, const char *state,
-    uint64_t node, json_t *out, struct err *e)
+static enum code no_issuer(const struct ca_view *v, const char *word,
+    enum ca_issuer_state to, uint64_t node, struct err *e)
 {
-	json_t *row, *issuers = json_object_get(view, "issuers");
-	const json_t *of = NULL;
-	size_t i;
+	struct near near = {.word = word};
 
-	json_array_foreach(issuers, i, row)
-	{
-		if (!is_meant(row, word, state) ||
-		    (node != 0 && output_number(row, "node") != node))
+	if (node != 0)
+		return err_set(e, E_NOTFOUND,
+		    "node %llu has no issuer %s that can be %s (see "
+		    "`quorate issuer list`)",
+		    (unsigned long long)node, word, issuer_state_name(to));
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		if (span_eq_str(v->issuers[i].name, word))
+			return err_set(e, E_NOTFOUND,
+			    "there is no issuer %s that can still be %s (see "
+			    "`quorate issuer list`)",
+			    word, issuer_state_name(to));
+		near_try_span(&near, v->issuers[i].name);
+	}
+	return nobody(&near, "issuer", e);
+}
+
+enum code view_issuers(const struct ca_view *v, const char *word,
+    enum ca_issuer_state to, uint64_t node, struct named_issuers *out,
+    struct err *e)
+{
+	out->n = 0;
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (!is_meant(is, word, to) || (node != 0 && is->node != node))
 			continue;
-		if (state[0] != '\0' && of != NULL &&
-		    !json_equal(of, json_object_get(row, "node")))
+		if (to != CA_ISSUER_ACTIVE && out->n > 0 &&
+		    out->at[0]->node != is->node)
 			return err_set(e, E_CONFLICT,
 			    "issuers of several nodes are named %s: add "
 			    "--node ID (`quorate issuer list` shows it)",
 			    word);
-		of = json_object_get(row, "node");
-		if (json_array_append(out, row) != 0)
-			return err_nomem(e);
+		if (out->n == VIEW_ISSUERS_MAX)
+			return err_set(e, E_INVAL,
+			    "more than %d issuers are named %s: give a key ID",
+			    VIEW_ISSUERS_MAX, word);
+		out->at[out->n++] = is;
 	}
-	if (json_array_size(out) == 0 && node != 0)
-		return err_set(e, E_NOTFOUND,
-		    "node %llu has no issuer %s that can be %s (see "
-		    "`quorate issuer list`)",
-		    (unsigned long long)node, word, state);
-	if (json_array_size(out) > 0)
-		return E_OK;
-	return output_find(issuers, "name", word) != NULL
-		   ? err_set(e, E_NOTFOUND,
-			 "there is no issuer %s that can still be %s (see "
-			 "`quorate issuer list`)",
-			 word, state)
-		   : nobody(issuers, "name", "issuer", word, e);
+	return out->n > 0 ? E_OK : no_issuer(v, word, to, node, e);
 }
 
 enum code view_check_name(
-    json_t *view, const char *list, const char *word, struct err *e)
+    const struct ca_view *v, const char *list, const char *word, struct err *e)
 {
-	json_t *row;
-	enum code rc;
+	const struct ca_operator *op;
+	const struct ca_cluster *cluster;
+	const struct ca_node *node;
+	struct named_issuers issuers;
 
 	if (strcmp(list, "nodes") == 0)
-		return view_member(view, word, &row, e);
-	if (strcmp(list, "issuers") != 0)
-		return view_need(view, list, word, &row, e);
-	rc = view_issuers(view, word, "", 0, row = json_array(), e);
-	json_decref(row);
-	return rc;
+		return view_member(v, word, &node, e);
+	if (strcmp(list, "clusters") == 0)
+		return view_need_cluster(v, word, &cluster, e);
+	if (strcmp(list, "operators") == 0)
+		return view_need_operator(v, word, &op, e);
+	if (strcmp(list, "profiles") == 0)
+		return view_need_profile(v, word, e);
+	return view_issuers(v, word, CA_ISSUER_ACTIVE, 0, &issuers, e);
 }
 
-/* ---- Lists ---- */
-
-uint64_t view_next_node(json_t *view)
-{
-	json_t *rows = json_object_get(view, "nodes"), *row;
-	uint64_t most = 0;
-	size_t i;
-
-	json_array_foreach(rows, i, row) if (output_number(row, "id") > most)
-	    most = output_number(row, "id");
-	return most + 1;
-}
-
-json_t *view_live(json_t *view, const char *list)
-{
-	json_t *rows = json_object_get(view, list), *out = json_array(), *row;
-	char name[40];
-	size_t i;
-
-	json_array_foreach(rows, i, row) if (!removed(row))
-	    json_array_append(out, row);
-	snprintf(name, sizeof(name), "live %s", list);
-	json_object_set_new(view, name, out);
-	return json_object_get(view, name);
-}
+/* ---- Servers ---- */
 
 bool server_name(struct span host, uint32_t port, char *out, size_t size)
 {
@@ -213,14 +216,10 @@ bool server_name(struct span host, uint32_t port, char *out, size_t size)
 		   SPAN_ARG(host), port) < (int)size;
 }
 
-bool view_node_server(json_t *node, char *out, size_t size)
+bool view_node_server(const struct ca_node *n, char *out, size_t size)
 {
-	json_t *names = json_object_get(node, "api_addresses");
-	const char *host = json_string_value(json_array_get(names, 0));
-
-	return host != NULL &&
-	       server_name(span_str(host),
-		   (uint32_t)output_number(node, "api_port"), out, size);
+	return n->api_addresses_n > 0 &&
+	       server_name(n->api_addresses[0], n->api_port, out, size);
 }
 
 static size_t host_len(const char *s)
@@ -235,6 +234,29 @@ static size_t host_len(const char *s)
 bool server_same_host(const char *a, const char *b)
 {
 	return span_eq(span_of(a, host_len(a)), span_of(b, host_len(b)));
+}
+
+static bool removed(const json_t *row)
+{
+	return json_is_true(json_object_get(row, "removed"));
+}
+
+json_t *view_named(json_t *view, const char *list, const char *name)
+{
+	return output_find(view_live(view, list), "name", name);
+}
+
+json_t *view_live(json_t *view, const char *list)
+{
+	json_t *rows = json_object_get(view, list), *out = json_array(), *row;
+	char name[40];
+	size_t i;
+
+	json_array_foreach(rows, i, row) if (!removed(row))
+	    json_array_append(out, row);
+	snprintf(name, sizeof(name), "live %s", list);
+	json_object_set_new(view, name, out);
+	return json_object_get(view, name);
 }
 
 size_t view_spans(const json_t *list, struct span *out, size_t max)

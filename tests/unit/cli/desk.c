@@ -5,6 +5,8 @@
 #include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
+#include "json/json.h"
+#include "base/values.h"
 
 char desk_top[SCRATCH_MAX];
 static EVP_PKEY *operator_key;
@@ -143,51 +145,134 @@ enum code __wrap_session_view(struct session *s, json_t **out, struct err *e);
 enum code __wrap_session_confirm(
     struct session *s, json_t **head, struct err *e);
 
-static void take_active_issuers(const json_t *shown, struct ca_view *view)
+static struct span decoded(const json_t *base64)
 {
-	static struct ca_issuer issuers[8];
-	const json_t *row;
+	static struct buf kept[32];
+	static size_t next;
+	struct buf *b = &kept[next++ % ROWS(kept)];
+
+	buf_clear(b);
+	if (json_is_string(base64))
+		(void)!base64_decode(
+		    b, span_str(json_string_value(base64)), BASE64_STD, NULL);
+	return buf_span(b);
+}
+
+static size_t texts_of(const json_t *row, const char *name, struct span *out)
+{
+	const json_t *list = json_object_get(row, name);
+
+	for (size_t i = 0; i < json_array_size(list); i++)
+		out[i] = span_str(json_string_value(json_array_get(list, i)));
+	return json_array_size(list);
+}
+
+static bool is_set(const json_t *row, const char *name)
+{
+	return json_is_true(json_object_get(row, name));
+}
+
+static void take_issuer(struct ca_issuer *is, const json_t *row)
+{
+	const char *state = output_string(row, "state");
+	const char *key_id = output_string(row, "key_id");
+	uint64_t end_ms = UINT32_MAX * 1000ULL;
+
+	(void)!time_read(json_text(row, "not_after"), &end_ms);
+	*is = (struct ca_issuer){.node = output_number(row, "node"),
+	    .name = json_text(row, "name"),
+	    .cert = decoded(json_object_get(row, "cert")),
+	    .not_after_s = end_ms / 1000,
+	    .state = strcmp(state, "active") == 0    ? CA_ISSUER_ACTIVE
+		     : strcmp(state, "retired") == 0 ? CA_ISSUER_RETIRED
+						     : CA_ISSUER_REVOKED};
+	(void)!hex_decode(is->key_id, strlen(key_id) / 2, key_id, NULL);
+}
+
+static void take_cluster(struct ca_cluster *c, const json_t *row)
+{
+	const json_t *key;
 	size_t i;
 
-	view->issuers = issuers;
-	view->issuers_n = 0;
-	json_array_foreach(json_object_get(shown, "issuers"), i, row)
+	*c = (struct ca_cluster){.name = json_text(row, "name"),
+	    .keys_by_node = is_set(row, "keys_by_node"),
+	    .keys_node = output_number(row, "keys_node"),
+	    .removed = is_set(row, "removed")};
+	c->audiences_n = texts_of(row, "audiences", c->audiences);
+	c->aliases_n = texts_of(row, "aliases", c->aliases);
+	c->namespaces_n = texts_of(row, "namespaces", c->namespaces);
+	json_array_foreach(json_object_get(row, "keys"), i, key)
 	{
-		struct ca_issuer is = {.node = output_number(row, "node"),
-		    .name = span_str(output_string(row, "name")),
-		    .state = CA_ISSUER_ACTIVE};
-
-		if (view->issuers_n < ROWS(issuers) &&
-		    strcmp(output_string(row, "state"), "active") == 0 &&
-		    hex_decode(is.key_id, sizeof(is.key_id),
-			output_string(row, "key_id"), NULL) == E_OK)
-			issuers[view->issuers_n++] = is;
+		c->keys[c->keys_n++] =
+		    (struct ca_token_key){.kid = json_text(key, "kid"),
+			.alg = json_text(key, "alg"),
+			.spki = decoded(json_object_get(key, "spki"))};
 	}
 }
 
-/* As /v1/view has them, without certificates. */
-static void take_shown(struct session *s, struct ca_view *view)
+/* Without has_issuer, so that no command asks it for the keys of successors. */
+static void take_node(struct ca_node *n, const json_t *row)
 {
-	static struct ca_bundle bundles[4];
-	static json_t *shown;
-	FREED struct buf text = {0};
-	const json_t *row;
+	*n = (struct ca_node){.id = output_number(row, "id"),
+	    .cluster = json_text(row, "cluster"),
+	    .mesh_address = json_text(row, "mesh_address"),
+	    .api_port = (uint32_t)output_number(row, "api_port"),
+	    .removed = is_set(row, "removed")};
+	n->api_addresses_n = texts_of(row, "api_addresses", n->api_addresses);
+	(void)!hex_decode(n->mesh_key, sizeof(n->mesh_key),
+	    output_string(row, "mesh_key"), NULL);
+	(void)!hex_decode(n->log_key, sizeof(n->log_key),
+	    output_string(row, "log_key"), NULL);
+}
+
+static void take_operator(struct ca_operator *op, const json_t *row)
+{
+	*op = (struct ca_operator){.name = json_text(row, "name"),
+	    .spki = decoded(json_object_get(row, "spki")),
+	    .roles = CA_ROLE_ADMIN,
+	    .removed = is_set(row, "removed")};
+}
+
+static void take_bundle(struct ca_bundle *b, const json_t *row)
+{
+	const json_t *cert;
 	size_t i;
 
-	(void)get(s, "/v1/view", &text);
-	json_decref(shown);
-	shown = json_loadb((const char *)text.p, text.len, 0, NULL);
-	take_active_issuers(shown, view);
-	view->bundles = bundles;
-	view->bundles_n = 0;
-	json_array_foreach(json_object_get(shown, "bundles"), i, row)
+	*b = (struct ca_bundle){.trust_domain = json_text(row, "trust_domain"),
+	    .sequence = output_number(row, "sequence")};
+	json_array_foreach(json_object_get(row, "certs"), i, cert)
 	{
-		bundles[view->bundles_n++] = (struct ca_bundle){
-		    .trust_domain = span_str(json_string_value(
-			json_object_get(row, "trust_domain"))),
-		    .sequence = (uint64_t)json_integer_value(
-			json_object_get(row, "sequence"))};
+		b->certs[b->certs_n++] = decoded(cert);
 	}
+}
+
+#define TAKE(list, type, take)                                                 \
+	do {                                                                   \
+		static type rows[8];                                           \
+		const json_t *all = json_object_get(shown, #list);             \
+                                                                               \
+		view->list = rows;                                             \
+		view->list##_n = json_array_size(all);                         \
+		assert_true(view->list##_n <= ROWS(rows));                     \
+		for (size_t i = 0; i < view->list##_n; i++)                    \
+			take(&rows[i], json_array_get(all, i));                \
+	} while (0)
+
+/* As /v1/view has them.  A command may still borrow from an earlier answer. */
+static void take_shown(struct session *s, struct ca_view *view)
+{
+	FREED struct buf text = {0};
+	json_t *shown;
+
+	(void)get(s, "/v1/view", &text);
+	shown = json_loadb((const char *)text.p, text.len, 0, NULL);
+	if (shown != NULL)
+		assert_int_equal(session_keep(s, shown, NULL), E_OK);
+	TAKE(issuers, struct ca_issuer, take_issuer);
+	TAKE(clusters, struct ca_cluster, take_cluster);
+	TAKE(nodes, struct ca_node, take_node);
+	TAKE(operators, struct ca_operator, take_operator);
+	TAKE(bundles, struct ca_bundle, take_bundle);
 }
 
 enum code __wrap_session_trust(

@@ -34,11 +34,12 @@ TEST(lists_are_tables)
 	    {"cluster list",
 		"CLUSTER  KEYS      AUDIENCES  ISSUER  NAMESPACES  ALIASES\n"
 		"east     RS256:k1  istio-ca   -       a,b         e\n"},
-	    {"issuer list",
-		"ISSUER  CLASS  NODE  STATE   FROM (UTC)  ENDS (UTC)        "
-		"KEY ID\n"
-		"east    node   1     active  -           2030-01-01 00:00  "
-		"02020202\n"},
+	    {"issuer list", "ISSUER  CLASS  NODE  STATE   FROM (UTC)        "
+			    "ENDS (UTC)        "
+			    "KEY ID\n"
+			    "east    node   1     active  1970-01-01 00:00  "
+			    "2030-01-01 00:00  "
+			    "020202020000\n"},
 	    {"operator list", "OPERATOR  ROLES  KEY (SHA-256)\n"
 			      "alice     admin  709e80c88487\n"},
 	    {"profile list",

@@ -262,6 +262,13 @@ TEST(what_goes_on_is_said)
 	    "run the same command again");
 }
 
+static bool is_out(const json_t *answer, enum everywhere_what what)
+{
+	struct node_view v = node_view_of(answer);
+
+	return everywhere_is_out(&v, 12, what);
+}
+
 TEST(a_node_publishes_it_or_not)
 {
 	static const struct {
@@ -318,7 +325,7 @@ TEST(a_node_publishes_it_or_not)
 		json_t *o = json_loads(rows[i].view, 0, NULL);
 
 		assert_non_null(o);
-		if (everywhere_is_out(o, 12, EVERYWHERE_CRLS) != rows[i].out)
+		if (is_out(o, EVERYWHERE_CRLS) != rows[i].out)
 			fail_msg("%s", rows[i].why);
 		json_decref(o);
 	}
@@ -330,11 +337,11 @@ TEST(what_was_revoked_before_is_waited_for_too)
 			       "\"dirty_index\":11,\"content_index\":10}]}",
 	    0, NULL);
 
-	assert_true(everywhere_is_out(o, 12, EVERYWHERE_CRLS));
-	assert_false(everywhere_is_out(o, 12, EVERYWHERE_ALL_CRLS));
+	assert_true(is_out(o, EVERYWHERE_CRLS));
+	assert_false(is_out(o, EVERYWHERE_ALL_CRLS));
 	json_object_set_new(json_array_get(json_object_get(o, "crls"), 0),
 	    "content_index", json_integer(11));
-	assert_true(everywhere_is_out(o, 12, EVERYWHERE_ALL_CRLS));
+	assert_true(is_out(o, EVERYWHERE_ALL_CRLS));
 	json_decref(o);
 }
 

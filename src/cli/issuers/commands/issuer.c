@@ -37,143 +37,114 @@ static const struct column waiting[] = {
     {NULL, NULL, 0},
 };
 
-struct row {
-	json_t *o;
-};
-
-static int compare(const void *a, const void *b)
+static bool is_shared(const struct ca_issuer *is)
 {
-	const json_t *x = ((const struct row *)a)->o;
-	const json_t *y = ((const struct row *)b)->o;
-	int names = strcmp(output_string(x, "name"), output_string(y, "name"));
-
-	return names != 0 ? names
-			  : strcmp(output_string(x, "not_before"),
-				output_string(y, "not_before"));
+	return ca_is_shared(is) && !ca_is_former(is);
 }
 
 /* A node's, one after the other. */
-static enum code sorted(const json_t *issuers, json_t **out, struct err *e)
+static int compare(const void *a, const void *b)
 {
-	size_t n = json_array_size(issuers);
-	struct row *list = calloc(n + 1, sizeof(*list));
+	const struct ca_issuer *x = a, *y = b;
+	size_t len = x->name.len < y->name.len ? x->name.len : y->name.len;
+	int names = len > 0 ? memcmp(x->name.p, y->name.p, len) : 0;
 
-	if (list == NULL)
-		return err_nomem(e);
-	for (size_t i = 0; i < n; i++)
-		list[i].o = json_array_get(issuers, i);
-	qsort(list, n, sizeof(*list), compare);
-	*out = json_array();
-	for (size_t i = 0; i < n; i++)
-		json_array_append(*out, list[i].o);
-	free(list);
-	return E_OK;
+	if (names != 0 || x->name.len != y->name.len)
+		return names != 0 ? names : x->name.len < y->name.len ? -1 : 1;
+	return (x->not_before_s > y->not_before_s) -
+	       (x->not_before_s < y->not_before_s);
 }
 
-static enum code add_limits(json_t *issuers, struct err *e)
-{
-	enum code rc = E_OK;
-
-	for (size_t i = 0; rc == E_OK && i < json_array_size(issuers); i++) {
-		json_t *row = json_array_get(issuers, i);
-		CLEANUP(buf_free) struct buf cert = {0}, text = {0};
-
-		if (strcmp(output_string(row, "class"), "shared") != 0)
-			continue;
-		if ((rc = json_base64_take(row, "cert", &cert, e)) == E_OK) {
-			shared_limits_text(&text, buf_span(&cert));
-			json_set(row, "limits", json_span(buf_span(&text)));
-			rc = buf_check(&text, e);
-		}
-	}
-	return rc;
-}
-
-static void print_limits(FILE *f, const json_t *issuers)
+static void print_limits(FILE *f, const struct ca_issuer *all, size_t n)
 {
 	const char *gap = "\n";
 
-	for (size_t i = 0; i < json_array_size(issuers); i++) {
-		const json_t *row = json_array_get(issuers, i);
+	for (size_t i = 0; i < n; i++) {
+		CLEANUP(buf_free) struct buf limits = {0};
+		char key_id[2 * CA_KEY_ID_LEN + 1];
 
-		if (strcmp(output_string(row, "class"), "shared") != 0 ||
-		    strcmp(output_string(row, "state"), "revoked") == 0)
+		if (!is_shared(&all[i]) || all[i].state == CA_ISSUER_REVOKED)
 			continue;
-		(void)fprintf(f, "%sShared issuer %.12s %s.\n", gap,
-		    output_string(row, "key_id"), output_string(row, "limits"));
+		hex_encode(key_id, all[i].key_id, CA_KEY_ID_LEN);
+		shared_limits_text(&limits, all[i].cert);
+		(void)fprintf(f, "%sShared issuer %.12s %.*s.\n", gap, key_id,
+		    SPAN_ARG(limits));
 		gap = "";
 	}
 }
 
-/* Only for people: scripts know such an issuer as active. */
-static void mark_future(json_t *issuers)
+/* Scripts know a future or suspended issuer as active. */
+static json_t *row_of(const struct ca_issuer *is,
+    const struct node_status *status, bool for_people)
 {
-	char now[32];
-	json_t *row;
-	size_t i;
+	CLEANUP(buf_free) struct buf limits = {0};
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	json_t *row = json_issuer(is);
+	bool suspended;
 
-	time_text_s(now, clock_unix_ms() / 1000);
-	json_array_foreach(issuers, i, row)
-	{
-		if (strcmp(output_string(row, "state"), "active") == 0 &&
-		    strcmp(output_string(row, "not_before"), now) > 0)
-			json_set(row, "state", json_string("future"));
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	suspended = node_status_suspension_of(status, key_id) != NULL;
+	if (is_shared(is)) {
+		shared_limits_text(&limits, is->cert);
+		json_set(row, "limits",
+		    limits.failed ? NULL : json_span(buf_span(&limits)));
 	}
+	json_set(row, "suspended", json_boolean(suspended));
+	if (for_people && suspended)
+		json_set(row, "state", json_string("suspended"));
+	else if (for_people && is->state == CA_ISSUER_ACTIVE &&
+		 is->not_before_s > clock_unix_ms() / 1000)
+		json_set(row, "state", json_string("future"));
+	return row;
 }
 
-/* Likewise for the state; scripts get a member of its own. */
-static enum code mark_suspended(
-    struct session *s, json_t *issuers, bool for_people, struct err *e)
+static enum code print_list(struct cli_args *a, const struct ca_issuer *all,
+    size_t n, const struct node_status *status, json_t *pending, struct err *e)
 {
-	const struct node_status *status;
-	json_t *row;
-	size_t i;
-	enum code rc = session_status(s, &status, e);
+	bool for_people = a->form != FORM_JSON && terminal_is(a->out);
+	json_auto_t *issuers = json_array();
+	enum code rc = E_OK;
 
+	for (size_t i = 0; rc == E_OK && i < n; i++)
+		rc = json_add_row(
+		    issuers, row_of(&all[i], status, for_people), e);
 	if (rc != E_OK)
-		return rc;
-	json_array_foreach(issuers, i, row)
-	{
-		bool is = node_status_suspension_of(
-			      status, output_string(row, "key_id")) != NULL;
-
-		json_set(row, "suspended", json_boolean(is));
-		if (is && for_people)
-			json_set(row, "state", json_string("suspended"));
-	}
-	return E_OK;
-}
-
-static enum code run_list(struct cli_args *a, struct err *e)
-{
-	struct session *s;
-	json_t *view, *issuers, *pending;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
-
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
-	    (rc = approve_pending(s, &pending, e)) != E_OK)
-		return rc;
-	issuers = json_object_get(view, "issuers");
-	if ((rc = add_limits(issuers, e)) != E_OK ||
-	    (rc = mark_suspended(s, issuers,
-		 a->form != FORM_JSON && terminal_is(a->out), e)) != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(
 		    a, e, "{s:O, s:O}", "issuers", issuers, "pending", pending);
-	if ((rc = sorted(issuers, &issuers, e)) != E_OK)
-		return rc;
-	if (terminal_is(a->out))
-		mark_future(issuers);
 	output_table(a->out, issuers, rows);
-	print_limits(a->out, issuers);
-	json_decref(issuers);
+	print_limits(a->out, all, n);
 	if (json_array_size(pending) > 0) {
 		fprintf(a->out,
 		    "\nWaiting for `quorate issuer approve CLUSTER`:\n");
 		output_table(a->out, pending, waiting);
 	}
 	return E_OK;
+}
+
+static enum code run_list(struct cli_args *a, struct err *e)
+{
+	const struct node_status *status;
+	const struct ca_view *v;
+	struct ca_issuer *all;
+	struct session *s;
+	json_t *pending;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
+	    (rc = approve_pending(s, &pending, e)) != E_OK ||
+	    (rc = session_status(s, &status, e)) != E_OK)
+		return rc;
+	if ((all = calloc(v->issuers_n + 1, sizeof(*all))) == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < v->issuers_n; i++)
+		all[i] = v->issuers[i];
+	if (a->form != FORM_JSON)
+		qsort(all, v->issuers_n, sizeof(*all), compare);
+	rc = print_list(a, all, v->issuers_n, status, pending, e);
+	free(all);
+	return rc;
 }
 
 const struct cli_command cli_issuer[] = {

@@ -383,6 +383,7 @@ static void ask_node(struct plan *p, struct client *c, size_t server)
 
 static void read_dependents(struct plan *p, struct session *s)
 {
+	const struct ca_view *v;
 	struct client *c = NULL;
 	const json_t *one;
 	size_t i;
@@ -393,7 +394,8 @@ static void read_dependents(struct plan *p, struct session *s)
 		    !is_registered(p, json_string_value(one)))
 			texts_add(p->dependents, json_string_value(one));
 	}
-	if (everywhere_client(s, p->view, &c, NULL) != E_OK) {
+	if (session_seen(s, &v, NULL) != E_OK ||
+	    everywhere_client(s, v, &c, NULL) != E_OK) {
 		plan_note(p, "the nodes cannot be asked whether their clusters "
 			     "still need the old CA. Check before step 7");
 		return;
