@@ -8,8 +8,6 @@
 #include "cli/change/deliver.h"
 #include "cli/change/restoring.h"
 #include "cli/roots/rotation.h"
-#include "cli/term/output.h"
-#include "json/json.h"
 
 #define LOOK "quorate audit"
 
@@ -77,15 +75,14 @@ static enum code send_part(struct submission *w, const struct order_part *p,
 		return restoring_send(
 		    s, &p->env, buf_span(&p->msg), &w->index, e);
 	/* A repeated delivery succeeds, but does not count the certificates. */
-	if (w->strict && s->change->reach.delivery != NULL && s->local == NULL)
+	if (w->strict && s->change->reach.delivers && s->local == NULL)
 		w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;
-	rc = (s->change->reach.delivery != NULL ? deliver_send : session_send)(
+	rc = (s->change->reach.delivers ? deliver_send : session_send)(
 	    s, buf_span(&p->msg), LOOK, &w->index, e);
 	/* A repeated lift is of use only to a node that is cut off. */
 	if (rc == E_OK && s->change->outcome.replayed &&
 	    p->env.commands->kind == CA_ADMIN_LIFT_BLOCK &&
-	    output_find(s->change->reach.delivery, "outcome", "journaled") ==
-		NULL)
+	    deliver_count(s, DELIVERY_JOURNALED) == 0)
 		w->again = true;
 	if (rc != E_CONFLICT)
 		return rc;
@@ -99,12 +96,14 @@ bool submission_is_repeat(const struct submission *w)
 }
 
 /* After a lift, only a node that has journaled the block enforces it. */
-static void drop_logged_rows(json_t *rows)
+static void drop_logged_rows(struct change_reach *reach)
 {
-	for (size_t i = json_array_size(rows); i-- > 0;)
-		if (span_eq_str(json_text(json_array_get(rows, i), "outcome"),
-			"logged"))
-			(void)json_array_remove(rows, i);
+	size_t n = 0;
+
+	for (size_t i = 0; i < reach->nodes_n; i++)
+		if (reach->nodes[i].outcome != DELIVERY_LOGGED)
+			reach->nodes[n++] = reach->nodes[i];
+	reach->nodes_n = n;
 }
 
 static enum code check_not_lifted(const struct submission *w, struct err *e)
@@ -116,7 +115,7 @@ static enum code check_not_lifted(const struct submission *w, struct err *e)
 
 		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
 		    revoke_is_lifted(w->s, r)) {
-			drop_logged_rows(w->s->change->reach.delivery);
+			drop_logged_rows(&w->s->change->reach);
 			return err_set(e, E_CONFLICT,
 			    "the approval request was already applied (log "
 			    "index %llu), and the block has been lifted "

@@ -27,6 +27,7 @@
 #include "cli/term/terminal.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
+#include "cli/change/deliver.h"
 
 #define WAIT_S 10
 #define APPLIED "the approval request was applied"
@@ -235,7 +236,7 @@ static enum code finish_lift(struct report *w, struct err *e)
 		    "log");
 	} else if (sent->strict &&
 		   (waited = wait_published(w, &late)) == E_OK) {
-		sent->s->change->reach.delivery = NULL;
+		deliver_end(sent->s);
 		return finish(w, e);
 	}
 	rc = lift_finish(w->a, sent->s, request_envelope(sent->r)->commands,

@@ -1,9 +1,12 @@
 /* blocked.c -- quorate blocked: who gets no new certificates. */
+#include <string.h>
+
 #include "cli/session/local.h"
 #include "cli/session/others.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "cli/answers/block_row.h"
 
 static const struct column rows[] = {
     {"KIND", "kind", AS_IS},
@@ -25,17 +28,13 @@ static const struct column journal_rows[] = {
 };
 
 /* A namespace and a cluster can have the same name. */
-static bool has_block(const json_t *blocks, const json_t *block)
+static bool has_block(const json_t *blocks, struct block_row block)
 {
-	const json_t *row;
-	size_t i;
+	for (size_t i = 0; i < json_array_size(blocks); i++) {
+		struct block_row row = block_row_at(blocks, i);
 
-	json_array_foreach(blocks, i, row)
-	{
-		if (json_equal(json_object_get(row, "kind"),
-			json_object_get(block, "kind")) &&
-		    json_equal(json_object_get(row, "what"),
-			json_object_get(block, "what")))
+		if (strcmp(row.kind, block.kind) == 0 &&
+		    strcmp(row.what, block.what) == 0)
 			return true;
 	}
 	return false;
@@ -50,7 +49,7 @@ static enum code print_blocks(
 
 	json_array_foreach(journaled, i, row)
 	{
-		if (has_block(blocks, row))
+		if (has_block(blocks, block_row_at(journaled, i)))
 			continue;
 		if (json_object_set_new(row, "logged", json_false()) != 0 ||
 		    json_array_append(blocks, row) != 0)
@@ -98,8 +97,7 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	    (rc = session_get(s, path, &o, e)) != E_OK)
 		return rc;
 	print_held(a, s);
-	return print_blocks(a, json_object_get(o, "blocks"),
-	    json_object_get(journal, "blocks"), e);
+	return print_blocks(a, blocks_of(o), blocks_of(journal), e);
 }
 
 const struct cli_command cli_blocked[] = {

@@ -98,129 +98,97 @@ static const struct column fields[] = {
 
 /* ---- How one is ---- */
 
-static uint64_t seconds_of(const json_t *cert, const char *field)
+static bool is_offline(const struct cert_row *cert)
 {
-	uint64_t ms = 0;
-
-	return time_read(span_str(output_string(cert, field)), &ms) ? ms / 1000
-								    : 0;
-}
-
-bool certs_is_valid(const json_t *cert)
-{
-	return !json_is_object(json_object_get(cert, "revoked")) &&
-	       seconds_of(cert, "not_after") >= clock_unix_ms() / 1000;
-}
-
-static bool is_offline(const json_t *cert)
-{
-	return json_is_string(json_object_get(cert, "offline"));
-}
-
-static void add_offline_state(json_t *cert)
-{
-	bool logged = json_is_integer(json_object_get(cert, "index"));
-
-	json_object_set(cert, "issued_at",
-	    json_object_get(cert, is_offline(cert) ? "offline" : "time"));
-	if (is_offline(cert))
-		json_object_set_new(cert, "offline_state",
-		    json_string(logged ? "logged" : "not yet logged"));
-	if (!logged)
-		json_object_del(cert, "time");
-}
-
-json_t *certs_first_name(const json_t *cert)
-{
-	static const char *const kinds[] = {
-	    "uri", "dns", "ip", "emails", "names"};
-
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		json_t *name = json_object_get(cert, kinds[i]);
-
-		if (json_string_length(name) + json_array_size(name) > 0)
-			return name;
-	}
-	return json_object_get(cert, "subject");
+	return cert->offline[0] != '\0';
 }
 
 /* A node of 1.0 does not say it. */
-static const char *state_of(const json_t *cert)
+static const char *state_of(const struct cert_row *cert)
 {
-	if (json_is_string(json_object_get(cert, "state")))
-		return output_string(cert, "state");
-	return json_is_object(json_object_get(cert, "revoked")) ? "revoked"
-	       : certs_is_valid(cert)                           ? "valid"
-								: "expired";
+	if (cert->state[0] != '\0')
+		return cert->state;
+	return cert->is_revoked          ? "revoked"
+	       : cert_row_is_valid(cert) ? "valid"
+					 : "expired";
 }
 
-static void add_revocation(json_t *cert)
+static void add_revocation(json_t *row, const struct cert_row *cert)
 {
-	json_t *revoked = json_object_get(cert, "revoked");
+	const char *what = cert->revoked.what;
 
-	if (!json_is_object(revoked)) {
-		json_object_set_new(
-		    cert, "ended", json_string("its issuer is revoked"));
-		json_object_set(cert, "reason", json_object_get(cert, "ended"));
+	if (!cert->is_revoked) {
+		json_set(row, "ended", json_string("its issuer is revoked"));
+		json_set(row, "reason", json_string("its issuer is revoked"));
 		return;
 	}
-	json_object_set_new(cert, "ended",
-	    json_sprintf("%s (%s)", output_string(revoked, "time"),
-		output_string(revoked, "reason")));
-	json_object_set(cert, "revoked_at", json_object_get(revoked, "time"));
-	json_object_set(cert, "reason", json_object_get(revoked, "reason"));
-	json_object_set(cert, "revoked_by", json_object_get(revoked, "by"));
-	if (json_is_false(json_object_get(revoked, "logged")))
-		json_object_set_new(cert, "revocation",
-		    json_sprintf(
-			"not yet logged: %s", output_string(revoked, "what")));
-	else if (json_is_string(json_object_get(revoked, "what")))
-		json_object_set_new(cert, "revocation",
+	json_set(row, "ended",
+	    json_sprintf("%s (%s)", cert->revoked.time, cert->revoked.reason));
+	json_set(row, "revoked_at", json_string(cert->revoked.time));
+	json_set(row, "reason", json_string(cert->revoked.reason));
+	json_object_set(row, "revoked_by", cert->revoked.by);
+	if (cert->revoked.logged.no)
+		json_set(row, "revocation",
+		    json_sprintf("not yet logged: %s", what));
+	else if (what[0] != '\0')
+		json_set(row, "revocation",
 		    json_sprintf("log index %llu, %s",
-			(unsigned long long)output_number(revoked, "index"),
-			output_string(revoked, "what")));
+			(unsigned long long)cert->revoked.index, what));
 }
 
-/* Its record's time is that of the import. */
-static void add_imported(json_t *cert)
+static void add_issuance(json_t *row, const struct cert_row *cert)
 {
-	json_object_set(cert, "time", json_object_get(cert, "not_before"));
-	json_object_set_new(cert, "via", json_string("imported"));
-	json_object_update_missing(cert, json_object_get(cert, "record"));
+	const char *at = is_offline(cert) ? cert->offline : cert->time;
+
+	if (at[0] != '\0')
+		json_set(row, "issued_at", json_string(at));
+	if (is_offline(cert))
+		json_set(row, "offline_state",
+		    json_string(cert->logged ? "logged" : "not yet logged"));
+	if (!cert->logged)
+		json_object_del(row, "time");
 }
 
-/* For people, beside what the node said: whose it is, and for how long. */
-static void add_state(json_t *cert)
+/* For people, beside what the node said: whose it is, and for how long.  It
+ * replaces members, so what was parsed of the row before is no longer valid. */
+static void add_state(json_t *row)
 {
-	const char *state = state_of(cert);
-	uint64_t now_s = clock_unix_ms() / 1000;
-	uint64_t end_s = seconds_of(cert, "not_after");
+	struct cert_row cert = cert_row_of(row);
+	const char *state = state_of(&cert);
+	uint64_t now_s = clock_unix_ms() / 1000, end_s = cert_row_end_s(&cert);
 	char left[LOOK_SIZE];
 
-	json_object_set(cert, "who", certs_first_name(cert));
-	if (json_is_true(json_object_get(cert, "imported")))
-		add_imported(cert);
-	add_offline_state(cert);
-	json_object_set_new(cert, "valid",
+	json_object_set(row, "who", cert.names);
+	if (cert.imported) {
+		/* Its record's time is that of the import. */
+		json_set(row, "time", json_string(cert.not_before));
+		json_set(row, "via", json_string("imported"));
+		json_object_update_missing(row, cert.record);
+		cert = cert_row_of(row);
+	}
+	json_set(row, "valid",
 	    json_string(strcmp(state, "valid") != 0 ? state
 			: end_s < now_s             ? "expired"
 					: look_age(left, end_s - now_s)));
 	if (strcmp(state, "revoked") == 0)
-		add_revocation(cert);
+		add_revocation(row, &cert);
+	add_issuance(row, &cert);
 }
 
 /* ---- list and find ---- */
 
 static enum code print_csv(void *csv, json_t *certs, struct err *e)
 {
-	json_t *cert;
+	json_t *row;
 	size_t i;
 
-	json_array_foreach(certs, i, cert)
+	json_array_foreach(certs, i, row)
 	{
-		json_object_set_new(cert, "state", json_string(state_of(cert)));
-		if (!json_is_integer(json_object_get(cert, "index")))
-			json_object_del(cert, "time");
+		struct cert_row cert = cert_row_of(row);
+
+		json_object_set_new(row, "state", json_string(state_of(&cert)));
+		if (!cert.logged)
+			json_object_del(row, "time");
 	}
 	return output_csv_rows(csv, certs, e);
 }
@@ -246,7 +214,7 @@ enum code certs_print(
 	{
 		if (a->form == FORM_TABLE)
 			add_state(cert);
-		offline = offline || is_offline(cert);
+		offline = offline || cert_row_of(cert).offline[0] != '\0';
 	}
 	return output_list(a, certs, offline ? offline_rows : rows, none, e);
 }
@@ -380,7 +348,7 @@ static enum code run_list(struct cli_args *a, struct err *e)
 /* ---- show ---- */
 
 /* For one that is neither revoked nor expired. */
-static const char *standing_of(struct session *s, const json_t *cert)
+static const char *standing_of(struct session *s, const struct cert_row *cert)
 {
 	const struct node_status *status;
 
@@ -390,58 +358,48 @@ static const char *standing_of(struct session *s, const json_t *cert)
 	if (stranded_root_is_gone(status, cert))
 		return "is no longer trusted, because its root was removed. It "
 		       "expires at";
-	if (node_status_suspension_of(status, output_string(cert, "issuer")) !=
-	    NULL)
+	if (node_status_suspension_of(status, cert->issuer) != NULL)
 		return "is refused by proxies, because its issuer is "
 		       "suspended. It expires at";
 	return "is valid until";
 }
 
 /* For people: the answer, and then only the fields that have a value. */
-static void print_brief(FILE *f, struct session *s, const json_t *cert)
+static void print_brief(
+    FILE *f, struct session *s, const json_t *row, const struct cert_row *cert)
 {
-	struct column used[sizeof(fields) / sizeof(*fields)] = {{0}};
 	const char *state = state_of(cert);
 	char until[MINUTE_SIZE];
 	CLEANUP(buf_free) struct buf who = {0};
-	size_t n = 0;
 
 	cutoff_holder(&who, cert);
-	fprintf(f, "Certificate %.12s of %s %s %s.\n\n",
-	    output_string(cert, "serial"),
+	fprintf(f, "Certificate %.12s of %s %s %s.\n\n", cert->serial,
 	    who.failed ? "?" : (const char *)who.p,
 	    strcmp(state, "revoked") == 0 ? "is revoked, and expires at"
 	    : strcmp(state, "valid") != 0 ? "expired at"
 					  : standing_of(s, cert),
-	    minute_text(until, output_string(cert, "not_after")));
-	for (const struct column *c = fields; c->title != NULL; c++) {
-		const json_t *v = json_object_get(cert, c->field);
-
-		if (json_is_integer(v) ||
-		    json_string_length(v) + json_array_size(v) > 0)
-			used[n++] = *c;
-	}
-	output_fields(f, cert, used);
+	    minute_text(until, cert->not_after));
+	output_fields_set(f, row, fields);
 }
 
-static enum code print_one(struct cli_args *a, json_t *cert, struct err *e)
+static enum code print_one(struct cli_args *a, json_t *row, struct err *e)
 {
+	struct cert_row cert;
 	enum code rc = E_OK;
 
 	if (a->form != FORM_TABLE)
-		return output_object(a, cert, fields, e);
-	add_state(cert);
+		return output_object(a, row, fields, e);
+	add_state(row);
+	cert = cert_row_of(row);
 	if (terminal_is(a->out) && !cli_flag(a, "--verbose"))
-		print_brief(a->out, a->session, cert);
+		print_brief(a->out, a->session, row, &cert);
 	else
-		rc = output_object(a, cert, fields, e);
-	if (rc != E_OK || !is_offline(cert))
+		rc = output_object(a, row, fields, e);
+	if (rc != E_OK || !is_offline(&cert))
 		return rc;
 	fputs("\nIssued offline, without a quorum, at ", a->out);
-	fputs(
-	    minute_text((char[MINUTE_SIZE]){0}, output_string(cert, "offline")),
-	    a->out);
-	fputs(json_is_integer(json_object_get(cert, "index"))
+	fputs(minute_text((char[MINUTE_SIZE]){0}, cert.offline), a->out);
+	fputs(cert.logged
 		  ? ", and logged later.\n"
 		  : ".\nIt is in this node's journal, and not yet logged.\n",
 	    a->out);
@@ -454,6 +412,7 @@ static enum code show_issued(
 	const char *serial = a->operands[0];
 	uint8_t whole[CA_SERIAL_LEN];
 	char hex[2 * CA_SERIAL_LEN + 1], path[120];
+	struct cert_row cert;
 	json_t *o;
 	enum code rc = select_serial(whole, s, serial, e);
 
@@ -465,20 +424,19 @@ static enum code show_issued(
 	    session_consistency(s));
 	if ((rc = session_get(s, path, &o, e)) != E_OK)
 		return rc;
+	cert = cert_row_of(o);
 	if (a->form != FORM_PEM) {
-		if (seconds_of(o, "not_after") >= clock_unix_ms() / 1000)
-			enforcement_find_cert(s, whole, o);
+		if (cert_row_end_s(&cert) >= clock_unix_ms() / 1000)
+			enforcement_find_cert(s, whole, &cert);
 		json_object_del(o, "enforcement");
-		if (s->change->reach.enforcement != NULL)
-			json_object_set(
-			    o, "enforcement", s->change->reach.enforcement);
+		enforcement_add_json(o, s);
 		rc = print_one(a, o, e);
 		if (a->form == FORM_TABLE)
 			enforcement_print(a->out, s);
 		return rc;
 	}
-	output_lines(a->out, output_string(o, "pem"));
-	output_lines(a->out, output_string(o, "issuer_pem"));
+	output_lines(a->out, cert.pem);
+	output_lines(a->out, cert.issuer_pem);
 	return E_OK;
 }
 

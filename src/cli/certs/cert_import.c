@@ -16,6 +16,7 @@
 #include "cli/term/wait.h"
 #include "pki/certfile.h"
 #include "pki/foreign/inventory.h"
+#include "cli/answers/receipts.h"
 
 #define USED (CERTFILE_CERT | CERTFILE_CRL)
 #define ASKED_AT_ONCE 10000 /* hashes */
@@ -252,7 +253,7 @@ static enum code ask_known(
 	*marks = "";
 	if (rc != E_OK || (rc = session_keep(s, o, e)) != E_OK)
 		return rc;
-	*marks = output_string(o, "known");
+	*marks = known_answer_of(o);
 	return strlen(*marks) == ids.len / SHA256_LEN
 		   ? E_OK
 		   : err_set(e, E_CORRUPT, "%s gave a malformed answer",
@@ -332,7 +333,7 @@ static enum code send_batch(struct import *m, struct span batch, struct err *e)
 		    (rc != E_UNAVAILABLE && rc != E_TIMEOUT))
 			break;
 	}
-	m->index = output_number(o, "index");
+	m->index = applied_answer_of(o).index;
 	return rc;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/session/unlogged.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "cli/answers/cert_row.h"
 
 #define PAGE 1000
 
@@ -25,12 +26,12 @@ static void add_filter(struct buf *path, const struct cert_pages *p)
 
 /* A node of 1.0 ignores what it does not know, and would list too much. */
 static enum code check_understood(struct session *s, const struct cert_pages *p,
-    const json_t *o, struct err *e)
+    const struct cert_page *page, struct err *e)
 {
 	const char *option =
 	    p->with_imported ? "--include-imported" : p->filter.given;
 
-	if (option == NULL || json_is_boolean(json_object_get(o, "incomplete")))
+	if (option == NULL || page->filters)
 		return E_OK;
 	return err_set(e, E_UNSUPPORTED,
 	    "%s runs quorate 1.0, which does not support %s: ask an upgraded "
@@ -43,6 +44,7 @@ static enum code get_page(struct session *s, struct cert_pages *p, bool *more,
     json_t *all, struct err *e)
 {
 	json_auto_t *o = NULL;
+	struct cert_page page;
 	CLEANUP(buf_free) struct buf path = {0};
 	enum code rc;
 
@@ -62,13 +64,13 @@ static enum code get_page(struct session *s, struct cert_pages *p, bool *more,
 	if (rc == E_OK)
 		rc = session_why(s,
 		    client_get_json(s->client, (const char *)path.p, &o, e), e);
-	if (rc == E_OK && (rc = check_understood(s, p, o, e)) == E_OK) {
-		json_array_extend(all, json_object_get(o, "certs"));
-		(void)snprintf(p->cursor, sizeof(p->cursor), "%s",
-		    output_string(o, "cursor"));
-		p->pruned = output_number(o, "pruned");
-		p->at = output_number(o, "next");
-		*more = json_is_integer(json_object_get(o, "next"));
+	page = cert_page_of(o);
+	if (rc == E_OK && (rc = check_understood(s, p, &page, e)) == E_OK) {
+		json_array_extend(all, page.certs);
+		(void)snprintf(p->cursor, sizeof(p->cursor), "%s", page.cursor);
+		p->pruned = page.pruned;
+		p->at = page.next;
+		*more = page.has_next;
 	}
 	return rc;
 }
@@ -89,11 +91,11 @@ static enum code get_journaled(
 		rc = unlogged_certs(s, buf_span(&filter), most, &certs, e);
 	for (size_t i = json_array_size(certs);
 	     rc == E_OK && i > 0 && json_array_size(all) < most; i--) {
-		json_t *cert = json_array_get(certs, i - 1);
+		struct cert_row cert = cert_row_at(certs, i - 1);
 
 		if ((!p->revocable || p->take != NULL ||
-			certs_is_valid(cert)) &&
-		    json_array_append(all, cert) != 0)
+			cert_row_is_valid(&cert)) &&
+		    json_array_append(all, json_array_get(certs, i - 1)) != 0)
 			rc = err_nomem(e);
 	}
 	return rc;
@@ -163,9 +165,11 @@ enum code certs_of_pod(
 
 	/* A node of 1.0 ignores pod_uid, and would list the whole log. */
 	while (rc == E_OK && more) {
+		struct yes_no shared;
+
 		rc = get_page(s, &p, &more, *out, e);
-		if (json_array_size(*out) > 0 &&
-		    json_object_get(json_array_get(*out, 0), "shared") == NULL)
+		shared = cert_row_at(*out, 0).shared;
+		if (json_array_size(*out) > 0 && !shared.yes && !shared.no)
 			return json_array_clear(*out) == 0 ? rc : err_nomem(e);
 	}
 	p.limit = UINT64_MAX;

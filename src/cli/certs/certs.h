@@ -14,11 +14,6 @@ bool certs_none(struct session *s, const struct ca_select *select);
 /* All in the name of the pod with that UID; the session's. */
 enum code certs_of_pod(
     struct session *s, struct span uid, json_t **out, struct err *e) MUST_CHECK;
-/* Is it neither expired nor revoked? */
-bool certs_is_valid(const json_t *cert);
-/* Its SPIFFE ID, or else its first kind of name: a text, or an array of them.
- * Borrowed; may be NULL. */
-json_t *certs_first_name(const json_t *cert);
 /* The table or the JSON of them. */
 enum code certs_print(struct cli_args *a, json_t *certs, const char *none,
     struct err *e) MUST_CHECK;

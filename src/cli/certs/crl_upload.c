@@ -8,6 +8,7 @@
 #include "cli/session/session.h"
 #include "cli/term/output.h"
 #include "pki/certfile.h"
+#include "cli/answers/receipts.h"
 
 struct upload {
 	struct cli_args *a;
@@ -20,7 +21,7 @@ struct upload {
 
 static bool is_held(const json_t *answer)
 {
-	return strcmp(output_string(answer, "outcome"), "held") == 0;
+	return strcmp(upload_answer_of(answer).outcome, "held") == 0;
 }
 
 static void warn(const struct upload *u, const char *text)
@@ -101,13 +102,14 @@ static enum code upload_one(
 
 static void print_row(FILE *f, const json_t *row)
 {
-	const char *outcome = output_string(row, "outcome");
-	const json_t *held = json_object_get(row, "held_by");
+	struct upload_answer said = upload_answer_of(row);
+	const char *outcome = said.outcome;
+	const json_t *held = said.held_by;
 
 	fputs("The CRL of ", f);
-	output_text(f, output_string(row, "ca"));
+	output_text(f, said.ca);
 	fputs(", valid until ", f);
-	output_text(f, output_string(row, "next_update"));
+	output_text(f, said.next_update);
 	fputs(is_held(row) ? ", is not in the log yet.\n"
 	      : strcmp(outcome, "read") == 0
 		  ? ", was checked for a revocation. Proxies get no delta CRL, "
@@ -122,7 +124,7 @@ static void print_row(FILE *f, const json_t *row)
 		      "newer one.\n",
 		    f);
 	}
-	if (json_is_true(json_object_get(row, "revokes_us")))
+	if (said.revokes_us.yes)
 		fputs(
 		    "  It revokes this trust domain: see quorate status.\n", f);
 }

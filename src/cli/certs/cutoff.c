@@ -50,9 +50,9 @@ void cutoff_free(struct cutoff *c)
 	*c = (struct cutoff){0};
 }
 
-void cutoff_holder(struct buf *out, const json_t *cert)
+void cutoff_holder(struct buf *out, const struct cert_row *cert)
 {
-	const json_t *name = certs_first_name(cert);
+	const json_t *name = cert->names;
 
 	look_add(
 	    out, json_is_array(name) ? json_array_get(name, 0) : name, AS_NAME);
@@ -114,51 +114,45 @@ enum code cutoff_each(struct session *s, const struct ca_select *select,
 
 /* ---- Does it count? ---- */
 
-static bool has(const json_t *cert, const char *field, struct span value)
+static bool is_named(const struct ca_revoke *r, const struct cert_row *cert)
 {
-	return span_eq(json_text(cert, field), value);
-}
-
-static bool is_named(const struct ca_revoke *r, const json_t *cert)
-{
-	const json_t *inherited = json_object_get(cert, "holders");
 	struct span machine = r->what;
 
-	if (inherited != NULL && r->by == CA_REVOKE_MACHINE)
-		return has(inherited, "machine", r->what);
-	if (inherited != NULL && r->by == CA_REVOKE_POD)
-		cert = inherited;
 	switch (r->by) {
-	case CA_REVOKE_IDENTITY: return has(cert, "uri", r->what);
+	case CA_REVOKE_IDENTITY: return span_eq_str(r->what, cert->uri);
 	case CA_REVOKE_POD:
-		return has(cert, "pod_uid", r->what) ||
-		       has(cert, "agent_uid", r->what);
+		if (cert->inherits)
+			return span_eq_str(r->what, cert->inherited.pod_uid) ||
+			       span_eq_str(r->what, cert->inherited.agent_uid);
+		return span_eq_str(r->what, cert->pod_uid) ||
+		       span_eq_str(r->what, cert->agent_uid);
 	case CA_REVOKE_MACHINE:
+		if (cert->inherits)
+			return span_eq_str(r->what, cert->inherited.machine);
 		(void)name_next_part(&machine, '/');
-		return has(cert, "machine", machine);
+		return span_eq_str(machine, cert->machine);
 	default: return true;
 	}
 }
 
-bool cutoff_is_of_mesh(const json_t *cert)
+bool cutoff_is_of_mesh(const struct cert_row *cert)
 {
-	return output_string(cert, "uri")[0] != '\0' &&
-	       json_object_get(cert, "door") == NULL &&
-	       !has(cert, "profile", span_str("node"));
+	return cert->uri[0] != '\0' && cert->door[0] == '\0' &&
+	       strcmp(cert->profile, "node") != 0;
 }
 
 static const struct ca_issuer *issuer_of(
-    const struct ca_view *v, const json_t *cert)
+    const struct ca_view *v, const struct cert_row *cert)
 {
 	uint8_t key_id[CA_KEY_ID_LEN];
 
-	return hex_decode(key_id, sizeof(key_id), output_string(cert, "issuer"),
-		   NULL) == E_OK
+	return hex_decode(key_id, sizeof(key_id), cert->issuer, NULL) == E_OK
 		   ? ca_view_issuer(v, key_id)
 		   : NULL;
 }
 
-static bool is_under_last_root(const struct reading *q, const json_t *cert)
+static bool is_under_last_root(
+    const struct reading *q, const struct cert_row *cert)
 {
 	const struct ca_issuer *is = issuer_of(q->dropping, cert);
 
@@ -189,23 +183,20 @@ static bool is_ended(const struct ending *end, const struct ca_issuer *is)
 	return loses_trust(end->f, is);
 }
 
-static bool is_older(const json_t *cert, uint64_t than_ms)
+static bool is_older(const struct cert_row *cert, uint64_t than_ms)
 {
 	uint64_t time_ms;
 
-	return time_read(json_text(cert, "time"), &time_ms) &&
-	       time_ms < than_ms;
+	return time_read(span_str(cert->time), &time_ms) && time_ms < than_ms;
 }
 
 /* That node may have missed the last step, and given out the former chain. */
-static bool is_from_offline(const json_t *cert)
+static bool is_from_offline(const struct cert_row *cert)
 {
-	const json_t *offline = json_object_get(cert, "offline");
-
-	return offline != NULL && !json_is_null(offline);
+	return cert->offline[0] != '\0';
 }
 
-bool cutoff_is_before_step(const void *step_ms, const json_t *cert)
+bool cutoff_is_before_step(const void *step_ms, const struct cert_row *cert)
 {
 	return is_older(cert, *(const uint64_t *)step_ms) ||
 	       is_from_offline(cert);
@@ -218,16 +209,16 @@ bool cutoff_step_lingers(const struct ca_view *v, uint64_t step_ms)
 				     ca_widest_window_s(&v->policy) * 1000;
 }
 
-static bool loses_renewal(const struct reading *q, const json_t *cert)
+static bool loses_renewal(const struct reading *q, const struct cert_row *cert)
 {
-	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
+	struct span ns = spiffe_namespace_of(span_str(cert->uri));
 
 	return ca_namespace_allowed(q->had, ns) &&
 	       (q->found->effect != CUTOFF_NOT_RENEWED || q->has->removed ||
 		   !ca_namespace_allowed(q->has, ns));
 }
 
-static bool is_affected(const struct reading *q, const json_t *cert)
+static bool is_affected(const struct reading *q, const struct cert_row *cert)
 {
 	if (q->named != NULL)
 		return is_named(q->named, cert);
@@ -241,7 +232,8 @@ static bool is_affected(const struct reading *q, const json_t *cert)
 		   cutoff_is_before_step(&q->before_ms, cert));
 }
 
-static enum code add_holder(json_t *holders, const json_t *cert, struct err *e)
+static enum code add_holder(
+    json_t *holders, const struct cert_row *cert, struct err *e)
 {
 	CLEANUP(buf_free) struct buf name = {0};
 	enum code rc;
@@ -256,7 +248,7 @@ static enum code add_holder(json_t *holders, const json_t *cert, struct err *e)
 
 /* E_NOTFOUND: it is valid now, and would not stop working. */
 static enum code note_ending(
-    struct reading *q, const json_t *cert, struct err *e)
+    struct reading *q, const struct cert_row *cert, struct err *e)
 {
 	const struct foresight *f = q->ending->f;
 	const struct ca_issuer *is = issuer_of(f->was, cert);
@@ -273,21 +265,19 @@ static enum code note_ending(
 	return rc == E_OK && !d->revoked ? E_NOTFOUND : rc;
 }
 
-static enum code note(struct reading *q, const json_t *cert, struct err *e)
+static enum code note(
+    struct reading *q, const struct cert_row *cert, struct err *e)
 {
-	uint64_t end_ms;
 	enum code rc;
 
 	/* A node replaces its own API certificate. */
-	if (has(cert, "profile", span_str("node")) ||
-	    has(cert, "state", span_str("expired")) || !is_affected(q, cert) ||
+	if (strcmp(cert->profile, "node") == 0 ||
+	    strcmp(cert->state, "expired") == 0 || !is_affected(q, cert) ||
 	    (q->skips_mesh && cutoff_is_of_mesh(cert)))
 		return E_OK;
-	if (time_read(json_text(cert, "not_after"), &end_ms) &&
-	    end_ms / 1000 > q->found->until_s)
-		q->found->until_s = end_ms / 1000;
-	if (!certs_is_valid(cert) ||
-	    json_is_true(json_object_get(cert, "issuer_revoked"))) {
+	if (cert_row_end_s(cert) > q->found->until_s)
+		q->found->until_s = cert_row_end_s(cert);
+	if (!cert_row_is_valid(cert) || cert->issuer_revoked.yes) {
 		q->found->revoked_before++;
 		return E_OK;
 	}
@@ -301,8 +291,11 @@ static enum code note_page(void *arg, json_t *certs, struct err *e)
 {
 	enum code rc = E_OK;
 
-	for (size_t i = 0; rc == E_OK && i < json_array_size(certs); i++)
-		rc = note(arg, json_array_get(certs, i), e);
+	for (size_t i = 0; rc == E_OK && i < json_array_size(certs); i++) {
+		struct cert_row cert = cert_row_at(certs, i);
+
+		rc = note(arg, &cert, e);
+	}
 	return rc;
 }
 
@@ -317,10 +310,9 @@ static enum code read_selection(struct reading *q, struct session *s,
 	return rc;
 }
 
-static bool would_strand(const void *q, const json_t *cert)
+static bool would_strand(const void *q, const struct cert_row *cert)
 {
-	return is_affected(q, cert) &&
-	       !json_is_true(json_object_get(cert, "issuer_revoked"));
+	return is_affected(q, cert) && !cert->issuer_revoked.yes;
 }
 
 /* For a step of a root rotation.  People restart their pods before they force
@@ -356,7 +348,8 @@ static enum code count_serial(
     struct reading *q, struct session *s, const uint8_t *serial, struct err *e)
 {
 	char hex[2 * CA_SERIAL_LEN + 1], path[120];
-	json_t *cert;
+	struct cert_row cert;
+	json_t *answer;
 	enum code rc;
 
 	hex_encode(hex, serial, CA_SERIAL_LEN);
@@ -364,11 +357,12 @@ static enum code count_serial(
 	    "/v1/certs/%s?origin=issued&consistency=%s", hex,
 	    session_consistency(s));
 	q->found->applies = true;
-	if ((rc = session_get(s, path, &cert, e)) != E_OK)
+	if ((rc = session_get(s, path, &answer, e)) != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	q->found->renewals = true;
-	rc = add_holder(q->found->holders, cert, e);
-	return rc == E_OK ? note(q, cert, e) : rc;
+	cert = cert_row_of(answer);
+	rc = add_holder(q->found->holders, &cert, e);
+	return rc == E_OK ? note(q, &cert, e) : rc;
 }
 
 static enum code count_revocation(struct cutoff *out, struct session *s,

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CLI_CUTOFF_H
 #define QUORATE_CLI_CUTOFF_H
 
+#include "cli/answers/cert_row.h"
 #include "cli/session/session.h"
 
 enum cutoff_effect {
@@ -72,13 +73,13 @@ void cutoff_tell_order(FILE *f, struct session *s, const struct cutoff_order *o,
     enum cutoff_telling telling);
 
 /* Is it the certificate of an Istio workload? */
-bool cutoff_is_of_mesh(const json_t *cert);
+bool cutoff_is_of_mesh(const struct cert_row *cert);
 /* May its holder have missed the step of a root rotation at that uint64_t? */
-bool cutoff_is_before_step(const void *step_ms, const json_t *cert);
+bool cutoff_is_before_step(const void *step_ms, const struct cert_row *cert);
 /* Can a workload that has missed it still have a valid certificate? */
 bool cutoff_step_lingers(const struct ca_view *v, uint64_t step_ms);
 /* Who holds that certificate: NAMESPACE/ACCOUNT, or its first name. */
-void cutoff_holder(struct buf *out, const json_t *cert);
+void cutoff_holder(struct buf *out, const struct cert_row *cert);
 /* Gives `take` the unexpired certificates of a selection, newest first.  So
  * that no revocation waits long for it, it stops after CUTOFF_READ_MAX of them,
  * and sets *partial. */

@@ -1,5 +1,7 @@
 #include "cli/certs/enforcement.h"
 
+#include <stdlib.h>
+
 #include <string.h>
 
 #include "base/clock.h"
@@ -23,29 +25,27 @@ static struct inquiry_question question_of(const struct session *s,
 
 /* ---- A row for each cluster ---- */
 
-static json_t *state_json(const char *state, const char *why)
+/* False: out of memory. */
+static bool fill_row(struct enforcement_row *row, const struct inquiry *in,
+    const struct deny_verdict *deny)
 {
-	return json_pack("{s:s, s:o}", "state", state, "why",
-	    why == NULL || why[0] == '\0' ? json_null()
-					  : json_span(span_str(why)));
-}
-
-static json_t *row_of(const struct inquiry *in, const struct deny_verdict *deny)
-{
-	bool by_crl = in->q.means.by_crl, by_rule = in->q.means.rule[0] != '\0';
 	struct crl_verdict crl;
 
 	verdict_of_cluster(&in->facts, deny->cluster, &crl);
-	return json_pack("{s:s, s:o*, s:b, s:o, s:o}", "cluster", deny->cluster,
-	    "crl_pending",
-	    by_crl && crl.state == CRL_PARTIAL && crl.pending ? json_true()
-							      : NULL,
-	    "refuses", verdict_refuses(&in->facts, &crl, deny), "crl",
-	    by_crl ? state_json(verdict_crl_word(crl.state), crl.why)
-		   : json_null(),
-	    "deny_rule",
-	    by_rule ? state_json(verdict_deny_word(deny->state), deny->why)
-		    : json_null());
+	*row = (struct enforcement_row){
+	    .cluster = session_keep_text(in->s, span_str(deny->cluster)),
+	    .refuses = verdict_refuses(&in->facts, &crl, deny),
+	    .by_crl = in->q.means.by_crl,
+	    .by_rule = in->q.means.rule[0] != '\0',
+	    .crl = crl.state,
+	    .crl_pending =
+		in->q.means.by_crl && crl.state == CRL_PARTIAL && crl.pending,
+	    .rule = deny->state,
+	    .crl_why = session_keep_text(in->s, span_str(crl.why)),
+	    .rule_why = session_keep_text(
+		in->s, span_str(deny->why != NULL ? deny->why : ""))};
+	return row->cluster != NULL && row->crl_why != NULL &&
+	       row->rule_why != NULL;
 }
 
 static bool any_answers(const struct verdict_facts *f)
@@ -56,27 +56,25 @@ static bool any_answers(const struct verdict_facts *f)
 	return false;
 }
 
-/* The array stays the same one, because a command's JSON may have it by now. */
 static enum code set_rows(
     struct session *s, const struct inquiry *in, struct err *e)
 {
+	struct change_reach *reach = &s->change->reach;
 	struct deny_verdict clusters[VERDICT_CLUSTERS_MAX];
 	size_t n = verdict_of_rule(&in->facts, clusters);
-	enum code rc = E_OK;
 
-	if (s->change->reach.enforcement == NULL && !any_answers(&in->facts))
+	if (reach->enforcement == NULL && !any_answers(&in->facts))
 		return E_OK; /* nodes before 1.2 do not say */
-	if (s->change->reach.enforcement == NULL)
-		rc = session_keep(
-		    s, s->change->reach.enforcement = json_array(), e);
-	if (rc != E_OK)
-		s->change->reach.enforcement = NULL;
-	(void)json_array_clear(s->change->reach.enforcement);
-	for (size_t i = 0; i < n && rc == E_OK; i++)
-		if (json_array_append_new(s->change->reach.enforcement,
-			row_of(in, &clusters[i])) != 0)
-			rc = err_nomem(e);
-	return rc;
+	free(reach->enforcement);
+	reach->enforcement_n = 0;
+	if ((reach->enforcement = calloc(n + 1, sizeof(*reach->enforcement))) ==
+	    NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < n; i++)
+		if (!fill_row(&reach->enforcement[i], in, &clusters[i]))
+			return err_nomem(e);
+	reach->enforcement_n = n;
+	return E_OK;
 }
 
 static void warn_unknown(struct session *s, enum code rc, struct err *e)
@@ -90,17 +88,16 @@ static void warn_unknown(struct session *s, enum code rc, struct err *e)
 
 /* ---- One certificate ---- */
 
-void enforcement_find_cert(
-    struct session *s, const uint8_t serial[CA_SERIAL_LEN], const json_t *cert)
+void enforcement_find_cert(struct session *s,
+    const uint8_t serial[CA_SERIAL_LEN], const struct cert_row *cert)
 {
-	const json_t *told = json_object_get(cert, "enforcement");
 	struct ca_admin c = {
 	    .kind = CA_ADMIN_REVOKE, .u.revoke.by = CA_REVOKE_SERIAL};
 	struct inquiry_question q = {.commands = &c,
 	    .n = 1,
 	    .means.by_crl = true,
-	    .issuer = output_string(cert, "issuer"),
-	    .shown_by = output_number(told, "id")};
+	    .issuer = cert->issuer,
+	    .shown_by = cert->shown_by};
 	struct inquiry *in;
 	struct err e = {0};
 	enum code rc;
@@ -108,11 +105,10 @@ void enforcement_find_cert(
 	if (q.shown_by == 0)
 		return;
 	memcpy(c.u.revoke.serial, serial, CA_SERIAL_LEN);
-	if (!json_is_false(
-		json_object_get(json_object_get(cert, "revoked"), "logged")))
-		q.index = output_number(told, "applied");
+	if (!cert->revoked.logged.no)
+		q.index = cert->shown_at;
 	(void)deny_rule_of(q.means.rule, buf_span(&s->trust_domain),
-	    CA_REVOKE_IDENTITY, span_str(output_string(cert, "uri")));
+	    CA_REVOKE_IDENTITY, span_str(cert->uri));
 	if ((rc = inquiry_open(&in, s, &q, &e)) == E_OK &&
 	    (rc = inquiry_ask(in, false, &e)) == E_OK)
 		rc = set_rows(s, in, &e);
@@ -137,9 +133,8 @@ static bool is_under_way(const struct inquiry *in)
 		if (m->answer->deny_pending ||
 		    (v.awaits_statement && in->q.means.by_crl) ||
 		    (in->carries && (m->answer->busy || v.awaits_crl)) ||
-		    (in->s->change->reach.delivery != NULL &&
-			in->q.means.by_crl && v.state == CRL_PENDING &&
-			!v.awaits_crl))
+		    (in->s->change->reach.delivers && in->q.means.by_crl &&
+			v.state == CRL_PENDING && !v.awaits_crl))
 			return true;
 	}
 	return false;

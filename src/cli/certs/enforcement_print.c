@@ -1,103 +1,126 @@
-/* enforcement_print.c -- The rows of s->change->reach.enforcement, in words. */
+/* enforcement_print.c -- The rows of s->change->reach.enforcement, in words and
+ * as JSON. */
 #include "cli/certs/enforcement.h"
 
 #include <string.h>
 
 #include "cli/change/change.h"
 #include "cli/term/output.h"
-
-static bool has_state(const json_t *o, const char *state)
-{
-	return strcmp(output_string(o, "state"), state) == 0;
-}
+#include "json/json.h"
 
 bool enforcement_is_partial(const struct session *s)
 {
-	for (size_t i = 0; i < json_array_size(s->change->reach.enforcement);
-	     i++)
-		if (has_state(
-			json_object_get(
-			    json_array_get(s->change->reach.enforcement, i),
-			    "crl"),
-			"partial"))
+	for (size_t i = 0; i < s->change->reach.enforcement_n; i++)
+		if (crl_is(&s->change->reach.enforcement[i], CRL_PARTIAL))
 			return true;
 	return false;
 }
 
-static const char *summary(const json_t *crl, const json_t *deny)
+/* ---- JSON ---- */
+
+static json_t *state_json(const char *state, const char *why)
 {
-	if (has_state(deny, "written"))
-		return has_state(crl, "published") ? "by deny rule and by CRL"
-						   : "by deny rule";
-	if (has_state(crl, "published"))
-		return "by CRL";
-	if (has_state(deny, "in-primary"))
-		return "by deny rule, if it reaches the primary's istiod";
-	if (has_state(crl, "partial"))
-		return "by CRL, but only the known certificates";
-	if (has_state(crl, "pending"))
-		return "by CRL in a few seconds";
-	return has_state(crl, "unknown") ? "not known" : "not yet";
+	return json_pack(
+	    "{s:s, s:s?}", "state", state, "why", why[0] != '\0' ? why : NULL);
 }
 
-static void print_why(FILE *f, const char *means, const json_t *row)
+static json_t *row_json(const struct enforcement_row *row)
 {
-	if (!json_is_string(json_object_get(row, "why")))
+	return json_pack("{s:s, s:o*, s:b, s:o, s:o}", "cluster", row->cluster,
+	    "crl_pending", row->crl_pending ? json_true() : NULL, "refuses",
+	    row->refuses, "crl",
+	    row->by_crl ? state_json(verdict_crl_word(row->crl), row->crl_why)
+			: json_null(),
+	    "deny_rule",
+	    row->by_rule
+		? state_json(verdict_deny_word(row->rule), row->rule_why)
+		: json_null());
+}
+
+void enforcement_add_json(json_t *o, const struct session *s)
+{
+	const struct change_reach *reach = &s->change->reach;
+	json_auto_t *rows = json_array();
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < reach->enforcement_n; i++)
+		rc = json_add_row(rows, row_json(&reach->enforcement[i]), NULL);
+	if (reach->enforcement != NULL)
+		json_set(
+		    o, "enforcement", rc == E_OK ? json_incref(rows) : NULL);
+}
+
+/* ---- Words ---- */
+
+static const char *summary(const struct enforcement_row *row)
+{
+	if (rule_is(row, DENY_WRITTEN))
+		return crl_is(row, CRL_PUBLISHED) ? "by deny rule and by CRL"
+						  : "by deny rule";
+	if (crl_is(row, CRL_PUBLISHED))
+		return "by CRL";
+	if (rule_is(row, DENY_IN_PRIMARY))
+		return "by deny rule, if it reaches the primary's istiod";
+	if (crl_is(row, CRL_PARTIAL))
+		return "by CRL, but only the known certificates";
+	if (crl_is(row, CRL_PENDING))
+		return "by CRL in a few seconds";
+	return crl_is(row, CRL_UNKNOWN) ? "not known" : "not yet";
+}
+
+static void print_why(FILE *f, const char *means, const char *why)
+{
+	if (why[0] == '\0')
 		return;
 	(void)fprintf(f, "    %s: ", means);
-	output_text(f, output_string(row, "why"));
+	output_text(f, why);
 	(void)fputs(".\n", f);
 }
 
-static bool is_alike(const json_t *a, const json_t *b)
+/* All rows have the same means. */
+static bool is_alike(
+    const struct enforcement_row *a, const struct enforcement_row *b)
 {
-	return json_equal(
-		   json_object_get(a, "crl"), json_object_get(b, "crl")) &&
-	       json_equal(json_object_get(a, "deny_rule"),
-		   json_object_get(b, "deny_rule"));
+	return (!a->by_crl ||
+		   (a->crl == b->crl && strcmp(a->crl_why, b->crl_why) == 0)) &&
+	       (!a->by_rule || (a->rule == b->rule &&
+				   strcmp(a->rule_why, b->rule_why) == 0));
 }
 
 /* Names the clusters with the result of that row.  False: an earlier row has
  * done that. */
-static bool print_clusters(FILE *f, const json_t *rows, size_t at)
+static bool print_clusters(FILE *f, const struct change_reach *reach, size_t at)
 {
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(rows, i, row)
-	{
-		if (!is_alike(row, json_array_get(rows, at)))
+	for (size_t i = 0; i < reach->enforcement_n; i++) {
+		if (!is_alike(&reach->enforcement[i], &reach->enforcement[at]))
 			continue;
 		if (i < at)
 			return false;
 		(void)fputs(i == at ? "  " : ", ", f);
-		output_text(f, output_string(row, "cluster"));
+		output_text(f, reach->enforcement[i].cluster);
 	}
 	return true;
 }
 
 void enforcement_print(FILE *f, const struct session *s)
 {
-	const json_t *row;
-	size_t i;
+	const struct change_reach *reach = &s->change->reach;
 
-	json_array_foreach(s->change->reach.enforcement, i, row)
-	{
-		const json_t *crl = json_object_get(row, "crl");
-		const json_t *deny = json_object_get(row, "deny_rule");
+	for (size_t i = 0; i < reach->enforcement_n; i++) {
+		const struct enforcement_row *row = &reach->enforcement[i];
 		bool listed =
-		    has_state(crl, "published") || has_state(crl, "pending");
+		    crl_is(row, CRL_PUBLISHED) || crl_is(row, CRL_PENDING);
 
-		if (json_is_null(crl) && json_is_null(deny))
+		if (!row->by_crl && !row->by_rule)
 			return;
 		(void)fputs(i == 0 ? "Refused in each cluster:\n" : "", f);
-		if (!print_clusters(f, s->change->reach.enforcement, i))
+		if (!print_clusters(f, reach, i))
 			continue;
-		(void)fprintf(f, ": %s.\n", summary(crl, deny));
-		if (!listed)
-			print_why(f, "CRL", crl);
-		if (!listed || has_state(deny, "missing") ||
-		    has_state(deny, "in-primary"))
-			print_why(f, "Deny rule", deny);
+		(void)fprintf(f, ": %s.\n", summary(row));
+		if (row->by_crl && !listed)
+			print_why(f, "CRL", row->crl_why);
+		if (row->by_rule && (!listed || row->rule == DENY_MISSING ||
+					row->rule == DENY_IN_PRIMARY))
+			print_why(f, "Deny rule", row->rule_why);
 	}
 }

@@ -12,6 +12,8 @@
 #include "cli/term/output.h"
 #include "cli/term/output_csv.h"
 #include "cli/term/terminal.h"
+#include "cli/answers/cert_row.h"
+#include "json/json.h"
 
 #define PAGE 1000
 
@@ -58,27 +60,25 @@ static const struct column fields[] = {
 };
 
 /* Adds the members that only tables have. */
-static void add_words(json_t *cert)
+static void add_words(json_t *row)
 {
-	const json_t *revoked = json_object_get(cert, "revoked");
-	json_t *name = json_array_get(json_object_get(cert, "names"), 0);
-	json_t *crl = json_object_get(cert, "crl");
+	struct cert_row cert = cert_row_of(row);
 
-	if (json_is_true(json_object_get(cert, "serial_negative")))
-		json_object_set_new(cert, "serial",
+	json_object_set(row, "who",
+	    json_is_array(cert.names) ? json_array_get(cert.names, 0)
+				      : cert.names);
+	json_set(row, "crl_text",
+	    json_string(cert.crl[0] != '\0'
+			    ? cert.crl
+			    : "none imported, so it may have been revoked"));
+	if (cert.is_revoked)
+		json_set(row, "ended",
 		    json_sprintf(
-			"%s(negative)", output_string(cert, "serial")));
-	json_object_set(cert, "who",
-	    name != NULL ? name : json_object_get(cert, "subject"));
-	json_object_set_new(cert, "crl_text",
-	    json_is_string(crl)
-		? json_incref(crl)
-		: json_string("none imported, so it may have been revoked"));
-	if (json_is_object(revoked))
-		json_object_set_new(cert, "ended",
-		    json_sprintf("%s (%s)", output_string(revoked, "time"),
-			output_string(revoked, "reason")));
-	json_object_update_missing(cert, json_object_get(cert, "record"));
+			"%s (%s)", cert.revoked.time, cert.revoked.reason));
+	if (cert.serial_negative)
+		json_set(
+		    row, "serial", json_sprintf("%s(negative)", cert.serial));
+	json_object_update_missing(row, cert.record);
 }
 
 static void add_words_to_all(json_t *certs)
@@ -113,9 +113,11 @@ static enum code next_page(struct session *s, struct pages *p, uint64_t most,
 	    (rc = buf_check(&path, e)) == E_OK)
 		rc = client_get_json(s->client, (const char *)path.p, &o, e);
 	if (rc == E_OK) {
-		json_array_extend(all, json_object_get(o, "certs"));
-		p->ended = output_number(o, "next") <= p->at;
-		p->at = output_number(o, "next");
+		struct cert_page page = cert_page_of(o);
+
+		json_array_extend(all, page.certs);
+		p->ended = page.next <= p->at;
+		p->at = page.next;
 	}
 	return rc;
 }
@@ -185,7 +187,7 @@ static enum code read_filter(struct buf *filter, const struct cli_args *a,
 static void print_pems(FILE *f, const json_t *certs)
 {
 	for (size_t i = 0; i < json_array_size(certs); i++)
-		output_lines(f, output_string(json_array_get(certs, i), "pem"));
+		output_lines(f, cert_row_at(certs, i).pem);
 }
 
 /* PEM and CSV are printed page by page, and not kept in `all`. */
@@ -323,16 +325,15 @@ static json_t *find(
     struct session *s, const char *text, const char *how, struct err *why)
 {
 	json_t *certs = imported_is_serial(text)
-			    ? json_object_get(get_by_digits(s, "/v1/imported/",
-						  text, how, why),
-				  "certs")
+			    ? cert_page_of(get_by_digits(s, "/v1/imported/",
+					       text, how, why))
+				  .certs
 			    : NULL;
 
 	/* -2 and 254 have the same digits. */
 	for (size_t i = is_negative(text) ? json_array_size(certs) : 0;
 	     i-- > 0;)
-		if (!json_is_true(json_object_get(
-			json_array_get(certs, i), "serial_negative")))
+		if (!cert_row_at(certs, i).serial_negative)
 			json_array_remove(certs, i);
 	return json_array_size(certs) > 0 ? certs : NULL;
 }
@@ -376,25 +377,25 @@ enum code imported_print(struct cli_args *a, json_t *certs, struct err *e)
 enum code imported_refuse_revocation(
     struct session *s, const char *serial, struct err *e)
 {
-	const json_t *cert = json_array_get(find(s, serial, "local", NULL), 0);
-	const json_t *ours = cert == NULL ? NULL
-					  : get_by_digits(s, "/v1/certs/",
-						serial, "local", NULL);
+	const json_t *certs = find(s, serial, "local", NULL);
+	struct cert_row cert = cert_row_at(certs, 0);
 
 	/* A mere prefix of one of ours does not override an exact match. */
-	if (cert == NULL || json_equal(json_object_get(ours, "serial"),
-				json_object_get(cert, "serial")))
+	if (certs == NULL ||
+	    strcmp(cert.serial, cert_row_of(get_by_digits(s, "/v1/certs/",
+						serial, "local", NULL))
+				    .serial) == 0)
 		return E_OK;
-	if (json_is_object(json_object_get(cert, "record")))
+	if (cert.record != NULL)
 		return err_set(e, E_CONFLICT,
 		    "nothing is revoked: %s is an imported certificate, and "
 		    "no node has its issuer's key. " FORMER_ADVICE " %s",
-		    serial, output_string(cert, "issuer"));
+		    serial, cert.issuer);
 	return err_set(e, E_CONFLICT,
 	    "nothing is revoked: %s is an imported certificate, which only "
 	    "its own CA (%s) can revoke. Revoke it there, and then import "
 	    "that CA's new CRL",
-	    serial, output_string(cert, "issuer_name"));
+	    serial, cert.issuer_name);
 }
 
 static void warn_of_former(struct session *s, const struct ca_select *many)

@@ -8,6 +8,7 @@
 #include "cli/change/deliver.h"
 #include "cli/term/output.h"
 #include "wire/wire.h"
+#include "json/json.h"
 
 /* ---- What to ask ---- */
 
@@ -74,8 +75,7 @@ static enum code list_members(
 	survey_list_members(&in->list, in->s, v);
 	for (size_t i = 0; i < in->list.n; i++)
 		in->slots[i].silent =
-		    json_object_get(in->s->change->reach.silent,
-			in->list.servers[i]) != NULL;
+		    json_has(in->s->change->reach.silent, in->list.servers[i]);
 	return E_OK;
 }
 
@@ -126,7 +126,7 @@ static enum code read_answer(
 	uint64_t id = output_number(slot->json, "id");
 	const struct answer_hints hints = {.index = in->q.index,
 	    .has = id == in->q.shown_by ||
-		   deliver_outcome_is(in->s, id, "journaled")};
+		   deliver_outcome_is(in->s, id, DELIVERY_JOURNALED)};
 	enum code rc = node_answer_read(&slot->answer, slot->json, hints, e);
 
 	slot->answer.not_carried = slot->not_carried.text;
@@ -207,8 +207,7 @@ enum code inquiry_ask(struct inquiry *in, bool patient, struct err *e)
 	assign_answers(in);
 	/* Without an offline window, a node takes CRLs only from the log. */
 	in->carries = false;
-	for (size_t i = 0;
-	     in->s->change->reach.delivery != NULL && i < in->list.n; i++)
+	for (size_t i = 0; in->s->change->reach.delivers && i < in->list.n; i++)
 		in->carries |=
 		    in->slots[i].json != NULL && !in->slots[i].answer.quorum;
 	return rc;

@@ -8,18 +8,21 @@
 #include "cli/change/change.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/session/unlogged.h"
+#include "cli/answers/block_row.h"
+#include "cli/change/deliver.h"
 
 /* Those beyond the limit keep standing, and the result says so. */
 static void add_ids(struct ca_revoke *r, struct buf *keep, const json_t *rows)
 {
-	const json_t *row, *text;
-	size_t i, k;
+	const json_t *text;
+	size_t k;
 
-	json_array_foreach(rows, i, row)
-	{
-		if (!revoke_row_is_of(row, r))
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		struct block_row row = block_row_at(rows, i);
+
+		if (!block_row_is_of(&row, r))
 			continue;
-		json_array_foreach(json_object_get(row, "ids"), k, text)
+		json_array_foreach(row.ids, k, text)
 		{
 			uint8_t id[BLOCK_ID_LEN];
 
@@ -48,9 +51,9 @@ static enum code name_blocks(
 	if ((rc = unlogged_revocations(s, &journal, e)) != E_OK ||
 	    (rc = session_get(s, path, &logged, e)) != E_OK)
 		return rc;
-	add_ids(r, keep, json_object_get(logged, "blocks"));
-	add_ids(r, keep, json_object_get(journal, "blocks"));
-	add_ids(r, keep, json_object_get(journal, "lifts"));
+	add_ids(r, keep, blocks_of(logged));
+	add_ids(r, keep, blocks_of(journal));
+	add_ids(r, keep, lifts_of(journal));
 	return buf_check(keep, e);
 }
 
@@ -77,7 +80,7 @@ enum code lift_prepare(struct session *s, struct buf *keep, struct err *e)
 {
 	struct ca_revoke *r = &s->change->commands[0].u.revoke;
 	const struct ca_view *v;
-	bool able = s->change->reach.delivery != NULL &&
+	bool able = s->change->reach.delivers &&
 		    session_seen(s, &v, NULL) == E_OK &&
 		    v->level >= CA_LEVEL_1_3;
 	enum code rc = able ? name_blocks(s, r, keep, e) : E_OK;
@@ -90,6 +93,6 @@ enum code lift_prepare(struct session *s, struct buf *keep, struct err *e)
 	}
 	if (s->local != NULL)
 		return refuse_offline(s, able, e);
-	s->change->reach.delivery = NULL; /* only the log takes it */
+	deliver_end(s); /* only the log takes it */
 	return revoke_name_block(s, e);
 }

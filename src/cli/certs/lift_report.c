@@ -194,8 +194,9 @@ enum code lift_point_elsewhere(
 static void print_still_blocked(FILE *f, const struct aftermath *m)
 {
 	const char *server = inquiry_server(m->in, m->blocks->id);
-	bool took = deliver_outcome_is(m->s, m->blocks->id, "journaled") ||
-		    deliver_outcome_is(m->s, m->blocks->id, "logged");
+	bool took =
+	    deliver_outcome_is(m->s, m->blocks->id, DELIVERY_JOURNALED) ||
+	    deliver_outcome_is(m->s, m->blocks->id, DELIVERY_LOGGED);
 
 	(void)fprintf(f, " is still blocked at node %llu (%s), which %s.\n",
 	    (unsigned long long)m->blocks->id, m->blocks->cluster,
@@ -306,14 +307,6 @@ static void print_still_denied(
 	}
 }
 
-static bool has_missed(const json_t *row)
-{
-	const char *outcome = output_string(row, "outcome");
-
-	return strcmp(outcome, "logged") != 0 &&
-	       strcmp(outcome, "journaled") != 0;
-}
-
 static void print_lifted(FILE *f, const struct aftermath *m)
 {
 	bool everywhere = true;
@@ -335,20 +328,17 @@ static void print_lifted(FILE *f, const struct aftermath *m)
 	(void)fputs(".\n", f);
 }
 
-static void print_missed(FILE *f, const json_t *row)
+static void print_missed(FILE *f, const struct delivery_row *row)
 {
-	const char *outcome = output_string(row, "outcome");
-
-	if (!has_missed(row))
+	if (row->outcome >= DELIVERY_JOURNALED)
 		return;
-	(void)fprintf(
-	    f, "Node %llu (", (unsigned long long)output_number(row, "id"));
-	output_text(f, output_string(row, "cluster"));
-	(void)fputs(strcmp(outcome, "refused") == 0
+	(void)fprintf(f, "Node %llu (", (unsigned long long)row->id);
+	output_text(f, row->cluster);
+	(void)fputs(row->outcome == DELIVERY_REFUSED
 			? ") did not accept the lift: "
 			: ") may lack the lift until it has a quorum: ",
 	    f);
-	output_text(f, output_string(row, "why"));
+	output_text(f, row->why);
 	(void)fputs(".\n", f);
 }
 
@@ -370,10 +360,8 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 		(void)fputs("The lift is journaled. A node logs it when it has "
 			    "a quorum again.\n",
 		    f);
-	for (size_t i = 0; i < json_array_size(m->s->change->reach.delivery);
-	     i++)
-		print_missed(
-		    f, json_array_get(m->s->change->reach.delivery, i));
+	for (size_t i = 0; i < m->s->change->reach.nodes_n; i++)
+		print_missed(f, &m->s->change->reach.nodes[i]);
 	if (!lifted || unknown_cluster(m) == NULL)
 		return;
 	(void)fprintf(f,
@@ -386,13 +374,9 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 
 bool lift_is_everywhere(struct session *s)
 {
-	for (size_t i = 0; i < json_array_size(s->change->reach.delivery); i++)
-		if (strcmp(output_string(
-			       json_array_get(s->change->reach.delivery, i),
-			       "outcome"),
-			"logged") != 0)
-			return false;
-	s->change->reach.delivery = NULL;
+	if (deliver_count(s, DELIVERY_LOGGED) < s->change->reach.nodes_n)
+		return false;
+	deliver_end(s);
 	return true;
 }
 
@@ -434,7 +418,7 @@ static enum code pack(struct cli_args *a, const struct aftermath *m,
 {
 	json_set(o, "index", index != 0 ? json_u64(index) : json_null());
 	json_set(o, "logged", json_boolean(index != 0));
-	json_set(o, "nodes", json_incref(m->s->change->reach.delivery));
+	json_set(o, "nodes", deliver_json(m->s));
 	json_set(o, "still_blocked", json_boolean(m->blocks != NULL));
 	json_set(
 	    o, "still_denied", json_boolean(rule_state_of(m) != RULE_GONE));

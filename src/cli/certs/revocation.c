@@ -19,8 +19,7 @@
 /* The error is enough where every node gives its reason. */
 static void tell_nodes(const struct session *s, enum code rc)
 {
-	if (rc != E_NOTFOUND || output_find(s->change->reach.delivery,
-				    "outcome", "unreachable") != NULL)
+	if (rc != E_NOTFOUND || deliver_count(s, DELIVERY_UNREACHABLE) > 0)
 		deliver_print(s->err, s);
 }
 
@@ -113,7 +112,7 @@ static enum code wait_published(struct revocation *r, struct err *e)
 	if (rc != E_OK)
 		return err_set(e, rc, DONE ", but %s", why.text);
 	p->partial = !too_old && enforcement_is_partial(s);
-	p->unasked = too_old && s->change->reach.delivery != NULL;
+	p->unasked = too_old && s->change->reach.delivers;
 	rc = everywhere_wait_lacking(s, index,
 	    has_earlier(r) ? EVERYWHERE_ALL_CRLS : EVERYWHERE_CRLS,
 	    ENFORCEMENT_WAIT_S, DONE, p->lacking, e);

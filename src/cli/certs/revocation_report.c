@@ -236,11 +236,11 @@ static json_t *report_json(const struct revocation *r)
 		json_set(o, "issuers", json_u64(did->issuers));
 	if (r->waited)
 		json_set(o, "lacking", json_incref(p->lacking));
-	if (reach->delivery != NULL) {
+	if (reach->delivers) {
 		json_set(o, "logged", json_boolean(logged));
-		json_set(o, "nodes", json_incref(reach->delivery));
+		json_set(o, "nodes", deliver_json(r->s));
 	}
-	(void)json_object_set(o, "enforcement", reach->enforcement);
+	enforcement_add_json(o, r->s);
 	return o;
 }
 

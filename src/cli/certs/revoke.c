@@ -276,14 +276,10 @@ static enum code carry_out(struct cli_args *a, struct session *s, struct err *e)
 static size_t count_issuers(const json_t *certs)
 {
 	json_auto_t *seen = json_object();
-	const json_t *cert;
-	size_t i;
 
-	json_array_foreach(certs, i, cert)
-	{
+	for (size_t i = 0; i < json_array_size(certs); i++)
 		json_object_set_new(
-		    seen, output_string(cert, "issuer"), json_true());
-	}
+		    seen, cert_row_at(certs, i).issuer, json_true());
 	return json_object_size(seen);
 }
 
@@ -292,8 +288,7 @@ static size_t count_revoked(const json_t *certs)
 	size_t n = 0;
 
 	for (size_t i = 0; i < json_array_size(certs); i++)
-		n += json_is_object(
-		    json_object_get(json_array_get(certs, i), "revoked"));
+		n += cert_row_at(certs, i).is_revoked;
 	return n;
 }
 
@@ -320,8 +315,7 @@ static enum code try_many(struct cli_args *a, struct session *s,
 		return rc;
 	/* The node chooses by the log's time, which stands still offline. */
 	for (size_t i = json_array_size(certs); i-- > 0;)
-		if (strcmp(output_string(json_array_get(certs, i), "state"),
-			"expired") == 0)
+		if (strcmp(cert_row_at(certs, i).state, "expired") == 0)
 			(void)json_array_remove(certs, i);
 	n = json_array_size(certs);
 	issuers = count_issuers(certs);

@@ -20,6 +20,7 @@
 #include "cli/term/wait.h"
 #include "deny/deny_policy.h"
 #include "json/json.h"
+#include "cli/answers/block_row.h"
 
 /* For so long, the removal of a released rule is awaited. */
 #define REMOVAL_MS 3000
@@ -65,86 +66,90 @@ static void print_block_command(FILE *f, const struct ca_revoke *block)
 
 /* ---- Who refuses it ---- */
 
-static bool is_in(const json_t *row, const char *means, const char *state)
-{
-	return strcmp(output_string(json_object_get(row, means), "state"),
-		   state) == 0;
-}
+typedef bool row_test(const struct enforcement_row *row);
 
-static bool refuses(const json_t *row)
+#define EACH_ROW(s, row)                                                       \
+	for (const struct enforcement_row *row =                               \
+		 (s)->change->reach.enforcement;                               \
+	     row != NULL && row < (s)->change->reach.enforcement +             \
+				      (s)->change->reach.enforcement_n;        \
+	     row++)
+
+static bool refuses(const struct enforcement_row *row)
 {
-	return json_is_true(json_object_get(row, "refuses"));
+	return row->refuses;
 }
 
 /* A block that has no deny rule is not meant to end certificates. */
-static bool lags(const json_t *row)
+static bool lags(const struct enforcement_row *row)
 {
-	return !refuses(row) && !is_in(row, "crl", "pending") &&
-	       !(json_is_null(json_object_get(row, "crl")) &&
-		   (json_is_null(json_object_get(row, "deny_rule")) ||
-		       is_in(row, "deny_rule", "off")));
+	return !refuses(row) && !crl_is(row, CRL_PENDING) &&
+	       (row->by_crl || (row->by_rule && row->rule != DENY_OFF));
 }
 
-static bool awaits_crl(const json_t *row)
+static bool awaits_crl(const struct enforcement_row *row)
 {
-	return json_is_true(json_object_get(row, "crl_pending"));
+	return row->crl_pending;
 }
 
-static bool is_partial(const json_t *row)
+static bool is_partial(const struct enforcement_row *row)
 {
-	return is_in(row, "crl", "partial");
+	return crl_is(row, CRL_PARTIAL);
 }
 
-static bool is_unsure(const json_t *row)
+static bool is_unsure(const struct enforcement_row *row)
 {
-	return is_in(row, "crl", "unknown") || is_partial(row) ||
-	       is_in(row, "deny_rule", "in-primary") ||
-	       (json_is_null(json_object_get(row, "crl")) &&
-		   is_in(row, "deny_rule", "unknown"));
+	return crl_is(row, CRL_UNKNOWN) || is_partial(row) ||
+	       rule_is(row, DENY_IN_PRIMARY) ||
+	       (!row->by_crl && rule_is(row, DENY_UNKNOWN));
 }
 
-static size_t count_rows(const struct session *s, bool (*is)(const json_t *row))
+static size_t count_rows(const struct session *s, row_test *is)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < json_array_size(s->change->reach.enforcement);
-	     i++)
-		n += is(json_array_get(s->change->reach.enforcement, i));
+	EACH_ROW(s, row)
+		n += is(row);
 	return n;
 }
 
-static bool surely_accepts(const json_t *row)
+static bool has_row(const struct session *s, struct span cluster)
+{
+	EACH_ROW(s, row)
+		if (span_eq_str(cluster, row->cluster))
+			return true;
+	return false;
+}
+
+static bool surely_accepts(const struct enforcement_row *row)
 {
 	return lags(row) && !is_unsure(row);
 }
 
-static bool may_accept(const json_t *row)
+static bool may_accept(const struct enforcement_row *row)
 {
 	return lags(row) && is_unsure(row);
 }
 
 /* A deny rule stops only clients. */
-static bool accepts_server(const json_t *row)
+static bool accepts_server(const struct enforcement_row *row)
 {
-	return is_in(row, "crl", "missing");
+	return crl_is(row, CRL_MISSING);
 }
 
-static size_t print_clusters(
-    FILE *f, const struct session *s, bool (*is)(const json_t *row))
+static size_t print_clusters(FILE *f, const struct session *s, row_test *is)
 {
-	size_t n = count_rows(s, is), named = 0, i;
-	const json_t *row;
+	size_t n = count_rows(s, is), named = 0;
 
 	(void)fputs(n == 1 ? "cluster " : "clusters ", f);
-	json_array_foreach(s->change->reach.enforcement, i, row)
-	{
+	EACH_ROW(s, row) {
 		if (!is(row))
 			continue;
 		(void)fputs(named == 0       ? ""
 			    : named + 1 == n ? " and "
 					     : ", ",
 		    f);
-		output_text(f, output_string(row, "cluster"));
+		output_text(f, row->cluster);
 		named++;
 	}
 	return n;
@@ -167,15 +172,14 @@ static void print_lagging(FILE *f, const struct session *s)
 	(void)fputs(sure ? " may too" : " may still accept it", f);
 }
 
-static bool has_rule(const json_t *row)
+static bool has_rule(const struct enforcement_row *row)
 {
-	return is_in(row, "deny_rule", "written");
+	return rule_is(row, DENY_WRITTEN);
 }
 
-static bool awaits_rule(const json_t *row)
+static bool awaits_rule(const struct enforcement_row *row)
 {
-	return is_in(row, "deny_rule", "missing") ||
-	       is_in(row, "deny_rule", "in-primary");
+	return rule_is(row, DENY_MISSING) || rule_is(row, DENY_IN_PRIMARY);
 }
 
 /* A deny rule also stops a workload that another CA has certified. */
@@ -194,16 +198,12 @@ static void print_deny_rule(FILE *f, const struct session *s)
 /* A registered cluster without a node has no row; NULL: there is none. */
 static const struct ca_cluster *unjudged(const struct session *s)
 {
-	char name[CA_NAME_MAX + 1];
 	const struct ca_view *v;
 
 	if (s->trust == NULL || ca_replay_view(s->trust, &v, NULL) != E_OK)
 		return NULL;
 	for (size_t i = 0; i < v->clusters_n; i++)
-		if (!v->clusters[i].removed &&
-		    span_copy(name, sizeof(name), v->clusters[i].name) &&
-		    output_find(
-			s->change->reach.enforcement, "cluster", name) == NULL)
+		if (!v->clusters[i].removed && !has_row(s, v->clusters[i].name))
 			return &v->clusters[i];
 	return NULL;
 }
@@ -225,27 +225,23 @@ static void print_as_server(
 /* The command revokes a cluster, and all clusters but that one refuse it. */
 static bool lags_alone(const struct session *s, const struct revocation *r)
 {
-	const json_t *rows = s->change->reach.enforcement, *row;
 	const struct ca_revoke *block = block_of(r);
-	size_t i;
 
 	if (block == NULL || block->by != CA_REVOKE_CLUSTER ||
 	    count_rows(s, accepts_server) > 0 || unjudged(s) != NULL)
 		return false;
-	json_array_foreach(rows, i, row)
-	{
-		if (span_eq(json_text(row, "cluster"), block->what)
-			? !lags(row)
-			: !refuses(row))
+	EACH_ROW(s, row) {
+		if (span_eq_str(block->what, row->cluster) ? !lags(row)
+							   : !refuses(row))
 			return false;
 	}
-	return json_array_size(rows) > 1 && count_rows(s, lags) == 1;
+	return s->change->reach.enforcement_n > 1 && count_rows(s, lags) == 1;
 }
 
 static void print_enforcement(
     FILE *f, struct session *s, const struct revocation *r)
 {
-	size_t n = json_array_size(s->change->reach.enforcement);
+	size_t n = s->change->reach.enforcement_n;
 	const struct ca_cluster *other = unjudged(s);
 
 	if (n > 0 && count_rows(s, is_partial) == n && other == NULL &&
@@ -287,17 +283,13 @@ bool revoke_answer_is_bad(const struct session *s)
 static const char *lacks_rule(const struct session *s)
 {
 	const char *cluster = NULL;
-	const json_t *row;
-	size_t i;
 
-	json_array_foreach(s->change->reach.enforcement, i, row)
-	{
-		if (is_in(row, "deny_rule", "off"))
+	EACH_ROW(s, row) {
+		if (rule_is(row, DENY_OFF))
 			return NULL;
 		if (cluster == NULL && lags(row) &&
-		    (is_in(row, "deny_rule", "unknown") ||
-			is_in(row, "deny_rule", "missing")))
-			cluster = output_string(row, "cluster");
+		    (rule_is(row, DENY_UNKNOWN) || rule_is(row, DENY_MISSING)))
+			cluster = row->cluster;
 	}
 	return cli_flag(s->args, "--kube-context") ? NULL : cluster;
 }
@@ -311,20 +303,18 @@ static bool can_suspend(const struct session *s)
 }
 
 /* The first node that was not reached, and that should come back. */
-static const json_t *first_absent(struct session *s)
+static const struct delivery_row *first_absent(struct session *s)
 {
-	const json_t *row;
 	const struct node_status *status = NULL;
-	size_t i;
 
-	json_array_foreach(s->change->reach.delivery, i, row)
-	{
-		if (strcmp(output_string(row, "outcome"), "unreachable") != 0)
+	for (size_t i = 0; i < s->change->reach.nodes_n; i++) {
+		const struct delivery_row *row = &s->change->reach.nodes[i];
+
+		if (row->outcome != DELIVERY_UNREACHABLE)
 			continue;
 		if (status == NULL && can_suspend(s))
 			(void)!session_status(s, &status, NULL);
-		if (node_status_suspension(status, output_number(row, "id")) ==
-		    NULL)
+		if (node_status_suspension(status, row->id) == NULL)
 			return row;
 	}
 	return NULL;
@@ -332,7 +322,8 @@ static const json_t *first_absent(struct session *s)
 
 static bool print_next(FILE *f, struct session *s, const struct revocation *r)
 {
-	const json_t *absent = revoke_answer_is_bad(s) ? first_absent(s) : NULL;
+	const struct delivery_row *absent =
+	    revoke_answer_is_bad(s) ? first_absent(s) : NULL;
 
 	if (lacks_rule(s) != NULL && block_of(r) != NULL) {
 		(void)fputs("Next: If cluster ", f);
@@ -353,14 +344,14 @@ static bool print_next(FILE *f, struct session *s, const struct revocation *r)
 	}
 	if (absent != NULL) {
 		(void)fprintf(f, "Next: Start node %llu (",
-		    (unsigned long long)output_number(absent, "id"));
-		output_text(f, output_string(absent, "cluster"));
+		    (unsigned long long)absent->id);
+		output_text(f, absent->cluster);
 		(void)fputs("), or repair the network to it.", f);
 		if (can_suspend(s)) {
 			(void)fputs(" If it is stolen, see whom this would cut "
 				    "off: quorate issuer suspend ",
 			    f);
-			output_text(f, output_string(absent, "cluster"));
+			output_text(f, absent->cluster);
 		}
 		(void)fputc('\n', f);
 	}
@@ -451,16 +442,15 @@ void revoke_answer_tell_outlasting(
 
 /* A block of a cluster, or of the namespace in one cluster or all. */
 static bool tell_wider_block(
-    FILE *f, const json_t *row, const struct spiffe_id *id)
+    FILE *f, struct block_row row, const struct spiffe_id *id)
 {
-	bool of_cluster =
-	    span_eq_str(json_text(row, "kind"), revoke_word(CA_REVOKE_CLUSTER));
+	bool of_cluster = strcmp(row.kind, revoke_word(CA_REVOKE_CLUSTER)) == 0;
 	struct ca_revoke block = {
 	    .by = of_cluster ? CA_REVOKE_CLUSTER : CA_REVOKE_NAMESPACE,
-	    .what = json_text(row, "what")};
+	    .what = span_str(row.what)};
 	struct ca_select scope = target_scope(&block);
 
-	if (!revoke_row_is_of(row, &block) ||
+	if (!block_row_is_of(&row, &block) ||
 	    (!of_cluster && !span_eq(scope.ns, id->ns)))
 		return false;
 	(void)fprintf(f,
@@ -477,19 +467,17 @@ static bool tell_still_blocked(
     FILE *f, struct session *s, const struct ca_revoke *lift)
 {
 	struct spiffe_id id;
-	json_t *answer, *row;
+	json_t *answer;
 	bool any = false;
-	size_t i;
 
 	if (lift->by != CA_REVOKE_IDENTITY ||
 	    spiffe_parse(lift->what, buf_span(&s->trust_domain), &id, NULL) !=
 		E_OK ||
 	    session_get(s, "/v1/blocks", &answer, NULL) != E_OK)
 		return false;
-	json_array_foreach(json_object_get(answer, "blocks"), i, row)
-	{
-		any |= tell_wider_block(f, row, &id);
-	}
+	for (size_t i = 0; i < json_array_size(blocks_of(answer)); i++)
+		any |= tell_wider_block(
+		    f, block_row_at(blocks_of(answer), i), &id);
 	return any;
 }
 

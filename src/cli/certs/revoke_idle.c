@@ -14,36 +14,18 @@
 #include "cli/session/view.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
+#include "cli/answers/block_row.h"
+#include "cli/answers/cert_row.h"
 
 #define BLOCKS "/v1/blocks?consistency=linearizable"
 
-bool revoke_row_is_of(const json_t *row, const struct ca_revoke *r)
-{
-	return strcmp(output_string(row, "kind"), revoke_word(r->by)) == 0 &&
-	       span_eq_str(r->what, output_string(row, "what"));
-}
-
-static const json_t *find_block(const json_t *answer, const struct ca_revoke *r)
-{
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(answer, "blocks"), i, row)
-	{
-		if (revoke_row_is_of(row, r))
-			return row;
-	}
-	return NULL;
-}
-
 static bool is_in_force(const json_t *answer, const struct ca_revoke *r)
 {
-	const json_t *revoked = json_object_get(answer, "revoked");
+	struct cert_row cert = cert_row_of(answer);
 
 	return r->by == CA_REVOKE_SERIAL
-		   ? json_is_object(revoked) &&
-			 !json_is_false(json_object_get(revoked, "logged"))
-		   : find_block(answer, r) != NULL;
+		   ? cert.is_revoked && !cert.revoked.logged.no
+		   : block_row_find(answer, r, NULL);
 }
 
 /* The lowest index that the nodes have applied; 0: one does not confirm it. */
@@ -114,14 +96,14 @@ static enum code not_blocked(
 {
 	char typed[CA_URI_MAX + 1] = "", hint[NEAR_SIZE];
 	struct near near = {.word = typed};
-	const json_t *row;
-	size_t i;
+	const json_t *rows = blocks_of(answer);
 
 	(void)span_copy(typed, sizeof(typed), r->what);
-	json_array_foreach(json_object_get(answer, "blocks"), i, row)
-	{
-		if (near_letters(typed, output_string(row, "what")) <= 2)
-			near_try(&near, output_string(row, "what"));
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const char *what = block_row_at(rows, i).what;
+
+		if (near_letters(typed, what) <= 2)
+			near_try(&near, what);
 	}
 	return err_set(e, E_NOTFOUND, "%s: the %s is not blocked%s", typed,
 	    revoke_word(r->by),
@@ -150,7 +132,8 @@ enum code revoke_check_idle(
 		    "new certificate");
 	if ((rc = session_get(s, BLOCKS, &answer, e)) != E_OK)
 		return rc;
-	return find_block(answer, r) != NULL ? E_OK : not_blocked(answer, r, e);
+	return block_row_find(answer, r, NULL) ? E_OK
+					       : not_blocked(answer, r, e);
 }
 
 bool revoke_is_lifted(struct session *s, const struct ca_revoke *block)
@@ -159,19 +142,21 @@ bool revoke_is_lifted(struct session *s, const struct ca_revoke *block)
 
 	return revocation_blocks(block) &&
 	       session_get(s, BLOCKS, &answer, NULL) == E_OK &&
-	       find_block(answer, block) == NULL;
+	       !block_row_find(answer, block, NULL);
 }
 
 enum code revoke_name_block(struct session *s, struct err *e)
 {
 	struct ca_revoke *r = &s->change->commands[0].u.revoke;
 	const struct ca_view *v;
+	struct block_row block;
 	json_t *answer;
 	enum code rc;
 
 	if (session_seen(s, &v, NULL) == E_OK && v->level < CA_LEVEL_1_2)
 		return E_OK;
 	if ((rc = session_get(s, BLOCKS, &answer, e)) == E_OK)
-		r->block_index = output_number(find_block(answer, r), "index");
+		r->block_index =
+		    block_row_find(answer, r, &block) ? block.index : 0;
 	return rc;
 }

@@ -16,9 +16,6 @@ enum code revoke_check_idle(struct session *s, size_t n, uint64_t *in_force_at,
  * revocation that blocks nothing. */
 bool revoke_is_lifted(struct session *s, const struct ca_revoke *block);
 
-/* Is that row of GET /v1/blocks about r's name? */
-bool revoke_row_is_of(const json_t *row, const struct ca_revoke *r);
-
 /* Ties the session's first command, a lift, to the present block's index. */
 enum code revoke_name_block(struct session *s, struct err *e) MUST_CHECK;
 

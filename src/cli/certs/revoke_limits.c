@@ -4,13 +4,11 @@
 
 #include "cli/certs/certs.h"
 #include "cli/term/output.h"
+#include "cli/answers/cert_row.h"
 
 enum code revoke_check_pod(struct session *s, struct span uid, struct err *e)
 {
-	const char *machine;
-	const json_t *cert, *shared = NULL;
 	json_t *certs;
-	size_t i;
 	struct err why = {0};
 
 	/* A failed read must not keep a revocation from being sent. */
@@ -21,21 +19,21 @@ enum code revoke_check_pod(struct session *s, struct span uid, struct err *e)
 		    why.text);
 		return E_OK;
 	}
-	json_array_foreach(certs, i, cert)
-	{
-		if (json_is_true(json_object_get(cert, "shared")) &&
-		    certs_is_valid(cert))
-			shared = cert;
+	for (size_t i = json_array_size(certs); i-- > 0;) {
+		struct cert_row cert = cert_row_at(certs, i);
+
+		if (cert.shared.yes && cert_row_is_valid(&cert))
+			return err_set(e, E_CONFLICT,
+			    "nothing is revoked: in ambient mode, all pods of "
+			    "%s "
+			    "on %s share one certificate. Revoke that workload "
+			    "or the --machine, or add --force to revoke it for "
+			    "all of those pods",
+			    cert.uri,
+			    cert.machine[0] != '\0' ? cert.machine
+						    : "its machine");
 	}
-	if (shared == NULL)
-		return E_OK;
-	machine = output_string(shared, "machine");
-	return err_set(e, E_CONFLICT,
-	    "nothing is revoked: in ambient mode, all pods of %s on %s "
-	    "share one certificate. Revoke that workload or the --machine, or "
-	    "add --force to revoke it for all of those pods",
-	    output_string(shared, "uri"),
-	    machine[0] != '\0' ? machine : "its machine");
+	return E_OK;
 }
 
 void revoke_warn_of_vms(struct session *s, const struct ca_select *many)

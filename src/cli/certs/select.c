@@ -10,6 +10,7 @@
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
 #include "cli/session/view.h"
+#include "cli/answers/cert_row.h"
 
 #define DIGITS_MIN 8 /* of a serial that is not whole */
 
@@ -163,10 +164,9 @@ enum code select_serial(uint8_t out[CA_SERIAL_LEN], struct session *s,
 		return revoke_serial_parse(out, text, e);
 	snprintf(path, sizeof(path), "/v1/certs/%s", digits);
 	if ((rc = session_get(s, path, &o, e)) != E_OK ||
-	    (rc = revoke_serial_parse(out, output_string(o, "serial"), e)) !=
-		E_OK)
+	    (rc = revoke_serial_parse(out, cert_row_of(o).serial, e)) != E_OK)
 		return rc;
-	if (strncmp(output_string(o, "serial"), digits, strlen(digits)) != 0)
+	if (strncmp(cert_row_of(o).serial, digits, strlen(digits)) != 0)
 		return err_set(e, E_DENIED,
 		    "%s returned a certificate whose serial does not start "
 		    "with %s: try another node (--server)",

@@ -26,36 +26,33 @@ static bool is_before(const char *a, const char *b)
 	return strcmp(a, b) < 0;
 }
 
-static bool is_of_mesh(const json_t *cert)
+static bool is_of_mesh(const struct cert_row *cert)
 {
-	return cutoff_is_of_mesh(cert) &&
-	       !json_is_object(json_object_get(cert, "revoked"));
+	return cutoff_is_of_mesh(cert) && !cert->is_revoked;
 }
 
 /* A virtual machine has no pod. */
-static const char *pod_of(const json_t *cert)
+static const char *pod_of(const struct cert_row *cert)
 {
-	return output_string(cert, output_string(cert, "pod_name")[0] != '\0'
-				       ? "pod_name"
-				       : "machine");
+	return cert->pod_name[0] != '\0' ? cert->pod_name : cert->machine;
 }
 
-static bool is_older(const json_t *cert, const char *than)
+static bool is_older(const struct cert_row *cert, const char *than)
 {
-	return output_string(cert, "time")[0] != '\0' &&
-	       is_before(output_string(cert, "time"), than);
+	return cert->time[0] != '\0' && is_before(cert->time, than);
 }
 
-bool stranded_root_is_gone(const struct node_status *status, const json_t *cert)
+bool stranded_root_is_gone(
+    const struct node_status *status, const struct cert_row *cert)
 {
 	return cutoff_is_of_mesh(cert) &&
 	       is_older(cert, status->untrusted_before);
 }
 
-bool stranded_is_untrusted(const struct node_status *status, const json_t *cert)
+bool stranded_is_untrusted(
+    const struct node_status *status, const struct cert_row *cert)
 {
-	const struct crl_status *crl =
-	    node_status_crl(status, output_string(cert, "issuer"));
+	const struct crl_status *crl = node_status_crl(status, cert->issuer);
 
 	return (crl != NULL && crl->issuer_revoked) ||
 	       stranded_root_is_gone(status, cert);
@@ -81,19 +78,18 @@ static bool is_suspended_cluster(
 }
 
 /* The pods of a suspended cluster are meant to be refused. */
-static bool is_suspended(const struct reading *q, const json_t *cert)
+static bool is_suspended(const struct reading *q, const struct cert_row *cert)
 {
-	return node_status_suspension_of(
-		   q->status, output_string(cert, "issuer")) != NULL &&
-	       !is_suspended_cluster(q->status, output_string(cert, "cluster"));
+	return node_status_suspension_of(q->status, cert->issuer) != NULL &&
+	       !is_suspended_cluster(q->status, cert->cluster);
 }
 
 /* No restart helps such a pod. */
-static bool is_of_removed_cluster(const struct reading *q, const json_t *cert)
+static bool is_of_removed_cluster(
+    const struct reading *q, const struct cert_row *cert)
 {
 	for (size_t i = 0; i < q->status->changed_n; i++)
-		if (strcmp(q->status->changed[i].cluster,
-			output_string(cert, "cluster")) == 0)
+		if (strcmp(q->status->changed[i].cluster, cert->cluster) == 0)
 			return strcmp(q->status->changed[i].refused,
 				   "removed") == 0;
 	return false;
@@ -110,13 +106,13 @@ static bool is_bad_issuer(const struct reading *q, const struct crl_status *crl)
 	return q->of_removed ? !refused && crl->node_removed.yes : refused;
 }
 
-static bool is_bad(const struct reading *q, const json_t *cert)
+static bool is_bad(const struct reading *q, const struct cert_row *cert)
 {
 	if (q->test != NULL)
 		return q->test(q->arg, cert);
 	if (q->of_removed)
-		return is_bad_issuer(q,
-		    node_status_crl(q->status, output_string(cert, "issuer")));
+		return is_bad_issuer(
+		    q, node_status_crl(q->status, cert->issuer));
 	return stranded_is_untrusted(q->status, cert) ||
 	       is_suspended(q, cert) ||
 	       is_older(cert, q->status->lacks_root_before);
@@ -138,7 +134,7 @@ static json_t *member(json_t *o, const char *name)
 	return name != NULL ? json_object_get(o, name) : NULL;
 }
 
-static json_t *row_of(const struct reading *q, const json_t *cert)
+static json_t *row_of(const struct reading *q, const struct cert_row *cert)
 {
 	CLEANUP(buf_free) struct buf name = {0};
 	json_t *row = NULL;
@@ -147,12 +143,11 @@ static json_t *row_of(const struct reading *q, const json_t *cert)
 	if (!name.failed)
 		row =
 		    json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s, s:s, s:b, s:b}",
-			"cluster", output_string(cert, "cluster"), "workload",
+			"cluster", cert->cluster, "workload",
 			(const char *)name.p, "namespace", (const char *)name.p,
 			(int)strcspn((const char *)name.p, "/"), "pod",
-			pod_of(cert), "until", output_string(cert, "not_after"),
-			"issued", output_string(cert, "time"), "ztunnel",
-			output_string(cert, "agent_name"), "lacks_root",
+			pod_of(cert), "until", cert->not_after, "issued",
+			cert->time, "ztunnel", cert->agent_name, "lacks_root",
 			!stranded_is_untrusted(q->status, cert) &&
 			    !is_suspended(q, cert),
 			"suspended", is_suspended(q, cert));
@@ -166,20 +161,19 @@ static const char *bad_time(const json_t *pod)
 
 /* Nothing shows that a certificate without a pod or machine replaces another.
  * A forecast assumes it only of istiod's, which a node renews in its Secret. */
-static const char *holder_of(const struct reading *q, const json_t *cert)
+static const char *holder_of(
+    const struct reading *q, const struct cert_row *cert)
 {
 	return q->test == NULL || pod_of(cert)[0] != '\0' ||
-		       strcmp(output_string(cert, "profile"), ISTIOD_PROFILE) ==
-			   0
+		       strcmp(cert->profile, ISTIOD_PROFILE) == 0
 		   ? pod_of(cert)
-		   : output_string(cert, "serial");
+		   : cert->serial;
 }
 
-static bool note(struct reading *q, const json_t *cert)
+static bool note(struct reading *q, const struct cert_row *cert)
 {
-	const char *time = output_string(cert, "time");
-	json_auto_t *key = json_sprintf("%s/%s", output_string(cert, "cluster"),
-	    output_string(cert, "uri"));
+	const char *time = cert->time;
+	json_auto_t *key = json_sprintf("%s/%s", cert->cluster, cert->uri);
 	json_t *pod = member(
 	    member(q->workloads, json_string_value(key)), holder_of(q, cert));
 
@@ -195,11 +189,13 @@ static bool note(struct reading *q, const json_t *cert)
 
 static enum code note_page(void *arg, json_t *certs, struct err *e)
 {
-	for (size_t i = 0; i < json_array_size(certs); i++)
-		if (is_of_mesh(json_array_get(certs, i)) &&
-		    !is_of_removed_cluster(arg, json_array_get(certs, i)) &&
-		    !note(arg, json_array_get(certs, i)))
+	for (size_t i = 0; i < json_array_size(certs); i++) {
+		struct cert_row cert = cert_row_at(certs, i);
+
+		if (is_of_mesh(&cert) && !is_of_removed_cluster(arg, &cert) &&
+		    !note(arg, &cert))
 			return err_nomem(e);
+	}
 	return E_OK;
 }
 

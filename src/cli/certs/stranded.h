@@ -5,6 +5,7 @@
 #ifndef QUORATE_CLI_STRANDED_H
 #define QUORATE_CLI_STRANDED_H
 
+#include "cli/answers/cert_row.h"
 #include "cli/session/session.h"
 
 /* Sets *out to [{cluster, workload, namespace, pod, until, ztunnel, lacks_root,
@@ -17,7 +18,7 @@ enum code stranded_find(struct session *s, const struct node_status *status,
 
 /* The same for a change that is only planned, after which peers would refuse
  * the certificates that pass the test.  *partial: it could not read all. */
-typedef bool stranded_test(const void *arg, const json_t *cert);
+typedef bool stranded_test(const void *arg, const struct cert_row *cert);
 enum code stranded_if(struct session *s, stranded_test *test, const void *arg,
     json_t **out, bool *partial, struct err *e) MUST_CHECK;
 
@@ -31,10 +32,10 @@ void stranded_print(FILE *f, const json_t *rows);
 
 /* Is that certificate's issuer revoked, or its root dropped? */
 bool stranded_is_untrusted(
-    const struct node_status *status, const json_t *cert);
+    const struct node_status *status, const struct cert_row *cert);
 
 /* Has a forced root rotation dropped the root of that certificate? */
 bool stranded_root_is_gone(
-    const struct node_status *status, const json_t *cert);
+    const struct node_status *status, const struct cert_row *cert);
 
 #endif

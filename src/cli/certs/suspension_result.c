@@ -15,6 +15,8 @@
 #include "cli/term/output.h"
 #include "cli/term/wait.h"
 #include "json/json.h"
+#include "cli/answers/block_row.h"
+#include "cli/answers/cert_row.h"
 
 #define WAIT_MS 10000
 
@@ -36,7 +38,6 @@ struct round {
 		uint64_t node;
 		enum reach reach;
 	} heard[SESSION_SERVERS_MAX]; /* each is written by its own thread */
-	json_t *members;
 };
 
 static bool is_lift(const struct round *r)
@@ -75,8 +76,7 @@ static bool is_coming(const struct round *r, const struct node_status *status)
 static bool is_worth_asking(const struct round *r, size_t server)
 {
 	return counts(r, r->list.nodes[server]) &&
-	       json_object_get(
-		   r->s->change->reach.silent, r->list.servers[server]) == NULL;
+	       !json_has(r->s->change->reach.silent, r->list.servers[server]);
 }
 
 static bool ask(struct client *c, size_t server, void *arg)
@@ -110,6 +110,12 @@ static enum reach reach_at(const struct round *r, uint64_t node)
 	return UNREACHABLE;
 }
 
+/* The members that must enforce it. */
+#define EACH_MEMBER(r, n)                                                      \
+	for (const struct ca_node *n = (r)->v->nodes;                          \
+	     n < (r)->v->nodes + (r)->v->nodes_n; n++)                         \
+		if (!n->removed && counts(r, n->id))
+
 static enum code ask_all(struct round *r, struct err *e)
 {
 	enum code rc = ca_replay_view(r->s->trust, &r->v, e);
@@ -117,38 +123,48 @@ static enum code ask_all(struct round *r, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	survey_list_members(&r->list, r->s, r->v);
-	rc = survey_run(r->s,
+	return survey_run(r->s,
 	    &(struct survey){.servers = r->list.servers,
 		.servers_n = r->list.n,
 		.ask = ask,
 		.arg = r},
 	    e);
-	for (size_t i = 0; rc == E_OK && i < r->v->nodes_n; i++) {
-		const struct ca_node *n = &r->v->nodes[i];
-
-		if (!n->removed && counts(r, n->id) &&
-		    json_array_append_new(r->members,
-			json_pack("{s:o, s:o, s:s}", "id", json_u64(n->id),
-			    "cluster", json_span(n->cluster), "state",
-			    reaches[reach_at(r, n->id)].word)) != 0)
-			rc = err_nomem(e);
-	}
-	return rc;
 }
 
 static size_t count_at_least(const struct round *r, enum reach reach)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < json_array_size(r->members); i++)
-		n += reach_at(r, output_number(json_array_get(r->members, i),
-				     "id")) >= reach;
+	EACH_MEMBER(r, m)
+		n += reach_at(r, m->id) >= reach;
 	return n;
 }
 
 static bool is_everywhere(const struct round *r)
 {
-	return count_at_least(r, PUBLISHED) == json_array_size(r->members);
+	return count_at_least(r, PUBLISHED) == count_at_least(r, UNREACHABLE);
+}
+
+static bool has_member_in(const struct round *r, struct span cluster)
+{
+	EACH_MEMBER(r, m)
+		if (span_eq(m->cluster, cluster))
+			return true;
+	return false;
+}
+
+/* NULL: out of memory. */
+static json_t *members_json(const struct round *r)
+{
+	json_auto_t *rows = json_array();
+
+	EACH_MEMBER(r, m)
+		if (json_array_append_new(rows,
+			json_pack("{s:o, s:o, s:s}", "id", json_u64(m->id),
+			    "cluster", json_span(m->cluster), "state",
+			    reaches[reach_at(r, m->id)].word)) != 0)
+			return NULL;
+	return json_incref(rows);
 }
 
 /* ---- In words ---- */
@@ -156,18 +172,15 @@ static bool is_everywhere(const struct round *r)
 static void print_lagging(FILE *f, const struct round *r)
 {
 	const char *gap = ", but";
-	const json_t *m;
-	size_t i;
 
-	json_array_foreach(r->members, i, m)
-	{
-		enum reach reach = reach_at(r, output_number(m, "id"));
+	EACH_MEMBER(r, m) {
+		enum reach reach = reach_at(r, m->id);
 
 		if (reach == PUBLISHED)
 			continue;
-		(void)fprintf(f, "%s node %llu (%s) %s", gap,
-		    (unsigned long long)output_number(m, "id"),
-		    output_string(m, "cluster"), reaches[reach].clause);
+		(void)fprintf(f, "%s node %llu (%.*s) %s", gap,
+		    (unsigned long long)m->id, SPAN_ARG(m->cluster),
+		    reaches[reach].clause);
 		gap = ", and";
 	}
 	(void)fprintf(f, ". Proxies there may still %s their certificates.\n",
@@ -195,20 +208,12 @@ static bool is_blocked(struct session *s, struct span cluster)
 {
 	const struct ca_revoke block = {
 	    .by = CA_REVOKE_CLUSTER, .what = cluster};
-	json_t *logged = NULL, *journal = NULL, *row;
-	size_t i;
+	json_t *logged = NULL, *journal = NULL;
 
 	(void)!session_get(s, "/v1/blocks?consistency=local", &logged, NULL);
 	(void)!unlogged_revocations(s, &journal, NULL);
-	for (int k = 0; k < 2; k++)
-		json_array_foreach(
-		    json_object_get(k == 0 ? logged : journal, "blocks"), i,
-		    row)
-		{
-			if (revoke_row_is_of(row, &block))
-				return true;
-		}
-	return false;
+	return block_row_find(logged, &block, NULL) ||
+	       block_row_find(journal, &block, NULL);
 }
 
 /* The cluster of a removed node may have a healthy one by now. */
@@ -219,7 +224,7 @@ static void print_block_advice(FILE *f, const struct round *r)
 	char cluster[CA_NAME_MAX + 1];
 
 	if (n != NULL && span_copy(cluster, sizeof(cluster), n->cluster) &&
-	    output_find(r->members, "cluster", cluster) == NULL &&
+	    !has_member_in(r, n->cluster) &&
 	    !is_blocked(r->s, span_str(cluster)))
 		(void)fprintf(f,
 		    "Next: If the whole cluster is stolen, its tokens still "
@@ -233,8 +238,7 @@ static enum code find_ztunnel(void *arg, json_t *certs, struct err *e)
 {
 	(void)arg;
 	for (size_t i = 0; i < json_array_size(certs); i++)
-		if (output_string(json_array_get(certs, i), "agent_name")[0] !=
-		    '\0')
+		if (cert_row_at(certs, i).agent_name[0] != '\0')
 			return err_set(e, E_EXISTS, "the mesh has a ztunnel");
 	return E_OK;
 }
@@ -287,7 +291,7 @@ static void print_issuer_advice(FILE *f, const struct round *r)
 
 static void print_next(FILE *f, const struct round *r)
 {
-	if (count_at_least(r, UNPUBLISHED) < json_array_size(r->members) &&
+	if (count_at_least(r, UNPUBLISHED) < count_at_least(r, UNREACHABLE) &&
 	    !is_lift(r))
 		(void)fputs("Next: Repeat the command with --out FILE, and run "
 			    "quorate submit FILE where that node answers.\n",
@@ -295,7 +299,7 @@ static void print_next(FILE *f, const struct round *r)
 	else if (!is_everywhere(r))
 		(void)fputs(
 		    is_lift(r) && count_at_least(r, UNPUBLISHED) <
-				      json_array_size(r->members)
+				      count_at_least(r, UNREACHABLE)
 			? "Next: Reconnect that node. If it has journaled a "
 			  "suspension, that then holds everywhere again, "
 			  "and this lift must be repeated.\n"
@@ -332,12 +336,12 @@ static enum code tell(struct cli_args *a, struct round *r, struct err *e)
 		    nodes, json_u64(c->u.suspend.nodes[i]));
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
-		    "{s:b, s:o, s:o, s:b, s:O, s:O?, s:O*}", "lifted",
+		    "{s:b, s:o, s:o, s:b, s:o, s:O?, s:O*}", "lifted",
 		    is_lift(r), "nodes", nodes, "index",
 		    r->sent->index != 0 ? json_u64(r->sent->index)
 					: json_null(),
 		    "published_everywhere", is_everywhere(r), "members",
-		    r->members, "pods", pods, "orders", r->sent->orders);
+		    members_json(r), "pods", pods, "orders", r->sent->orders);
 	json_decref(nodes);
 	suspension_print_pods(a->out, r->s,
 	    "Restart these pods of healthy clusters, which proxies now refuse:",
@@ -392,9 +396,7 @@ enum code suspension_finish(struct cli_args *a, struct session *s,
 		return err_nomem(e);
 	r->s = s;
 	r->sent = sent;
-	r->members = json_array();
 	rc = judge(a, r, e);
-	json_decref(r->members);
 	free(r);
 	return rc;
 }

@@ -180,11 +180,11 @@ static enum code note_names(void *arg, json_t *certs, struct err *e)
 	CLEANUP(buf_free) struct buf name = {0};
 
 	for (size_t i = 0; i < json_array_size(certs); i++) {
-		const json_t *cert = json_array_get(certs, i);
+		struct cert_row cert = cert_row_at(certs, i);
 
 		buf_clear(&name);
-		cutoff_holder(&name, cert);
-		if (name.failed || output_string(cert, "uri")[0] == '\0')
+		cutoff_holder(&name, &cert);
+		if (name.failed || cert.uri[0] == '\0')
 			continue;
 		if (k->namespaces)
 			name.p[strcspn((const char *)name.p, "/")] = '\0';
@@ -201,15 +201,16 @@ struct named_pods {
 static enum code note_pods(void *arg, json_t *certs, struct err *e)
 {
 	struct named_pods *p = arg;
-	json_t *cert;
+	json_t *row;
 	size_t i;
 
-	json_array_foreach(certs, i, cert)
+	json_array_foreach(certs, i, row)
 	{
+		struct cert_row cert = cert_row_of(row);
+
 		if (json_object_size(p->found) < PODS_MAX &&
-		    span_eq(json_text(cert, "pod_name"), p->name))
-			json_set(p->found, output_string(cert, "pod_uid"),
-			    json_incref(cert));
+		    span_eq_str(p->name, cert.pod_name))
+			json_set(p->found, cert.pod_uid, json_incref(row));
 	}
 	return json_failed(p->found) ? err_nomem(e) : E_OK;
 }
@@ -220,19 +221,21 @@ static bool tell_uids(FILE *f, struct session *s, struct span name)
 	struct named_pods p = {name, json_object()};
 	CLEANUP(buf_free) struct buf lines = {0};
 	const char *uid;
-	json_t *cert;
+	json_t *row;
 	bool partial, any;
 
 	(void)!cutoff_each(
 	    s, &(struct ca_select){0}, note_pods, &p, &partial, NULL);
-	json_object_foreach(p.found, uid, cert)
+	json_object_foreach(p.found, uid, row)
 	{
+		struct cert_row cert = cert_row_of(row);
+
 		buf_add_str(&lines, "  --pod ");
 		add_text(&lines, span_str(uid), AS_IS);
 		buf_add_str(&lines, " is ");
-		add_text(&lines, json_text(cert, "uri"), AS_NAME);
+		add_text(&lines, span_str(cert.uri), AS_NAME);
 		buf_add_str(&lines, " in cluster ");
-		add_text(&lines, json_text(cert, "cluster"), AS_IS);
+		add_text(&lines, span_str(cert.cluster), AS_IS);
 		buf_add_str(&lines, ".\n");
 	}
 	any = lines.len > 0;
@@ -266,7 +269,7 @@ static bool find_nearest(
 		    s, &(struct ca_select){0}, note_names, &k, &partial, &why);
 		json_object_foreach(k.names, name, value) near_try(&near, name);
 	}
-	if (near.best != NULL && json_object_get(k.names, near.word) == NULL)
+	if (near.best != NULL && !json_has(k.names, near.word))
 		buf_add_str(out, near.best);
 	json_decref(k.names);
 	return out->len > 0;

@@ -34,13 +34,13 @@ static void need(struct reading *q, struct span ns)
 		json_set(q->needed, name, json_true());
 }
 
-static bool join(struct group *g, const json_t *cert)
+static bool join(struct group *g, const struct cert_row *cert)
 {
 	CLEANUP(buf_free) struct buf name = {0};
 
-	if (strcmp(output_string(cert, "not_after"), g->until) > 0)
-		(void)snprintf(g->until, sizeof(g->until), "%s",
-		    output_string(cert, "not_after"));
+	if (strcmp(cert->not_after, g->until) > 0)
+		(void)snprintf(
+		    g->until, sizeof(g->until), "%s", cert->not_after);
 	cutoff_holder(&name, cert);
 	json_set(
 	    g->workloads, name.failed ? "" : (const char *)name.p, json_true());
@@ -49,20 +49,19 @@ static bool join(struct group *g, const json_t *cert)
 
 /* A workload whose issuer is revoked needs a new certificate most of all,
  * unless its cluster was removed too. */
-static bool is_given_up(const struct reading *q, const json_t *cert)
+static bool is_given_up(const struct reading *q, const struct cert_row *cert)
 {
-	return json_is_object(json_object_get(cert, "revoked")) ||
-	       (strcmp(q->refusal, "removed") == 0 &&
-		   stranded_is_untrusted(q->status, cert));
+	return cert->is_revoked || (strcmp(q->refusal, "removed") == 0 &&
+				       stranded_is_untrusted(q->status, cert));
 }
 
-static bool note(struct reading *q, const json_t *cert)
+static bool note(struct reading *q, const struct cert_row *cert)
 {
-	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
+	struct span ns = spiffe_namespace_of(span_str(cert->uri));
 	bool allowed = ca_namespace_allowed(&q->allows, ns);
 
-	q->proven |= strcmp(output_string(cert, "via"), "cert") != 0 &&
-		     strcmp(output_string(cert, "time"), q->tokens_changed) > 0;
+	q->proven |= strcmp(cert->via, "cert") != 0 &&
+		     strcmp(cert->time, q->tokens_changed) > 0;
 	if (is_given_up(q, cert))
 		return true;
 	if (!allowed)
@@ -74,12 +73,10 @@ static bool note(struct reading *q, const json_t *cert)
 
 static enum code note_page(void *arg, json_t *certs, struct err *e)
 {
-	const json_t *cert;
-	size_t i;
+	for (size_t i = 0; i < json_array_size(certs); i++) {
+		struct cert_row cert = cert_row_at(certs, i);
 
-	json_array_foreach(certs, i, cert)
-	{
-		if (cutoff_is_of_mesh(cert) && !note(arg, cert))
+		if (cutoff_is_of_mesh(&cert) && !note(arg, &cert))
 			return err_nomem(e);
 	}
 	return E_OK;

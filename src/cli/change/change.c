@@ -22,6 +22,8 @@ void change_close(struct cli_args *a)
 	draft_free(a->change->draft);
 	buf_free(&a->change->optional);
 	buf_free(&a->change->reach.delivered);
+	free(a->change->reach.nodes);
+	free(a->change->reach.enforcement);
 	free(a->change);
 	a->change = NULL;
 }

@@ -16,18 +16,44 @@ struct change_outcome {
 	bool replayed; /* the log had applied that revocation before */
 };
 
+/* From the least to the most that is known of a node. */
+enum delivery_outcome {
+	DELIVERY_UNREACHABLE,
+	DELIVERY_REFUSED,
+	DELIVERY_UNKNOWN,
+	DELIVERY_JOURNALED,
+	DELIVERY_LOGGED
+};
+
+/* What became of a revocation at one node.  The texts are the session's. */
+struct delivery_row {
+	uint64_t id;
+	const char *cluster;
+	enum delivery_outcome outcome;
+	const char *why; /* NULL if it is journaled or logged */
+	bool in_force;
+	bool counts; /* it has journaled it, and says how many it revoked */
+	uint64_t revoked;
+	const char *may_issue_until; /* NULL: it has no offline window open */
+	bool may_have_quorum;        /* so that no window limits it */
+};
+
 /* Where a revocation or a lift has been taken.  The JSON is the session's. */
 struct change_reach {
-	/* After deliver_begin, if nodes may issue offline: a row for each node
-	 * that a revocation was meant for.  Otherwise NULL. */
-	json_t *delivery;
+	/* Set by deliver_begin if nodes may issue offline.  deliver_send then
+	 * adds a row for each node that a revocation was meant for. */
+	bool delivers;
+	struct delivery_row *nodes;
+	size_t nodes_n;
 	struct buf delivered; /* the envelope that deliver_send took there */
 	json_t *silent; /* {SERVER: true}: it did not answer the delivery */
 	/* Called when the revocation is logged at that index, or journaled (0),
 	 * while the delivery to other nodes goes on.  May be NULL. */
 	void (*accepted)(void *arg, uint64_t index);
 	void *accepted_arg;
-	json_t *enforcement; /* see cli/certs/enforcement.h */
+	/* See cli/certs/enforcement.h.  NULL: no node has said. */
+	struct enforcement_row *enforcement;
+	size_t enforcement_n;
 	/* {KEY ID: true}: that issuer's CRL omits what was just revoked.  NULL:
 	 * no node has said. */
 	json_t *unlisted;

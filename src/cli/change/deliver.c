@@ -21,27 +21,22 @@
 #include "cli/term/wait.h"
 #include "json/json.h"
 #include "wire/wire.h"
+#include "cli/answers/receipts.h"
 
 #define POLL_MS 100
 /* A node that has just lost its quorum needs about this long to go offline. */
 #define SETTLE_MS 3000
-
-/* From the least to the most that is known of a node. */
-enum outcome { UNREACHABLE, REFUSED, UNKNOWN, JOURNALED, LOGGED };
-static const char *const outcomes[] = {
-    "unreachable", "refused", "unknown", "journaled", "logged"};
 
 /* An address at which a node may answer. */
 struct target {
 	const char *server;
 	uint64_t node; /* 0: whichever answers */
 	struct node_status *status;
-	enum outcome outcome;
+	enum delivery_outcome outcome;
 	bool silent;     /* it has cost one timeout, and is not asked again */
 	bool unanswered; /* it may have journaled an earlier copy */
 	bool online; /* it has a quorum, and takes commands only for the log */
-	bool blocks; /* as in struct front_journaled */
-	json_t *revoked; /* how many certificates; NULL: it does not say */
+	struct journaled_answer answer;
 	struct err why;
 };
 
@@ -80,8 +75,14 @@ enum code deliver_begin(struct session *s, struct err *e)
 	s->urgent = true;
 	if (rc != E_OK || c.status == NULL || !has_window(c.status))
 		return rc;
-	rc = session_keep(s, s->change->reach.delivery = json_array(), e);
-	return rc == E_OK && !c.quorum ? local_enter(s, &c, e) : rc;
+	s->change->reach.delivers = true;
+	return !c.quorum ? local_enter(s, &c, e) : E_OK;
+}
+
+void deliver_end(struct session *s)
+{
+	s->change->reach.delivers = false;
+	s->change->reach.nodes_n = 0;
 }
 
 static bool is_address_of(const struct ca_node *n, const char *server)
@@ -202,14 +203,12 @@ static bool post(struct client *c, struct target *t, struct span signed_msg)
 	json_auto_t *answer = NULL;
 	enum code rc = client_json(c, 0, &r, &answer, &t->why);
 
-	if (json_is_true(json_object_get(answer, "journaled")))
-		t->outcome = JOURNALED;
+	t->answer = journaled_answer_of(answer);
+	if (t->answer.journaled.yes)
+		t->outcome = DELIVERY_JOURNALED;
 	else if (rc == E_OK || rc == E_TIMEOUT)
-		t->outcome = UNKNOWN;
-	t->unanswered |= t->outcome == UNKNOWN;
-	json_decref(t->revoked);
-	t->revoked = json_incref(json_object_get(answer, "revoked"));
-	t->blocks = output_number(answer, "blocks") > 0;
+		t->outcome = DELIVERY_UNKNOWN;
+	t->unanswered |= t->outcome == DELIVERY_UNKNOWN;
 	return rc != E_CONFLICT;
 }
 
@@ -219,9 +218,9 @@ static bool try_target(
 {
 	if (!get_status(c, t))
 		return true;
-	t->outcome = t->unanswered ? UNKNOWN : REFUSED;
+	t->outcome = t->unanswered ? DELIVERY_UNKNOWN : DELIVERY_REFUSED;
 	if (d->index != 0 && t->status->applied >= d->index) {
-		t->outcome = LOGGED;
+		t->outcome = DELIVERY_LOGGED;
 		return true;
 	}
 	if (!t->online) {
@@ -229,11 +228,11 @@ static bool try_target(
 
 		/* It may have applied the entry before it lost its quorum. */
 		if (!settled && d->log_rc == E_TIMEOUT)
-			t->outcome = UNKNOWN;
+			t->outcome = DELIVERY_UNKNOWN;
 		return settled;
 	}
 	if (d->index != 0) {
-		t->outcome = UNKNOWN;
+		t->outcome = DELIVERY_UNKNOWN;
 		err_set(&t->why, E_UNAVAILABLE,
 		    "it has not applied log index %llu yet",
 		    (unsigned long long)d->index);
@@ -241,7 +240,7 @@ static bool try_target(
 	}
 	t->why = d->log_why;
 	if (d->log_rc == E_TIMEOUT)
-		t->outcome = UNKNOWN;
+		t->outcome = DELIVERY_UNKNOWN;
 	return d->log_rc != E_TIMEOUT;
 }
 
@@ -251,9 +250,10 @@ static bool ask_target(struct client *c, size_t server, void *arg)
 	struct target *t = &d->targets[server];
 
 	WAIT_LOOP(w, .limit_ms = SETTLE_MS, .brief = true)
-		if (t->silent || t->outcome >= JOURNALED || try_target(c, t, d))
+		if (t->silent || t->outcome >= DELIVERY_JOURNALED ||
+		    try_target(c, t, d))
 			break;
-	if (t->outcome == JOURNALED)
+	if (t->outcome == DELIVERY_JOURNALED)
 		d->journaled = true;
 	d->finished++;
 	platform_semaphore_post(&d->progress);
@@ -375,7 +375,7 @@ static enum code try_as_repeat(struct delivery *d, struct err *e)
 	bool conflict = false;
 
 	for (size_t i = 0; i < d->list.n; i++)
-		conflict |= d->targets[i].outcome == REFUSED &&
+		conflict |= d->targets[i].outcome == DELIVERY_REFUSED &&
 			    d->targets[i].why.code == E_CONFLICT;
 	if (conflict)
 		find_in_log(d);
@@ -395,8 +395,8 @@ static struct target *target_of(struct delivery *d, uint64_t node)
 		if (t->node != node &&
 		    (t->status == NULL || t->status->id != node))
 			continue;
-		if (best == NULL ||
-		    (best->outcome == UNREACHABLE && t->status != NULL))
+		if (best == NULL || (best->outcome == DELIVERY_UNREACHABLE &&
+					t->status != NULL))
 			best = t;
 	}
 	return best;
@@ -454,48 +454,63 @@ static bool others_may_have_quorum(struct delivery *d)
 	return d->index == 0 && away > voters / 2;
 }
 
-static json_t *row_of(struct delivery *d, const struct ca_node *member)
+/* False: out of memory. */
+static bool fill_row(
+    struct delivery_row *row, struct delivery *d, const struct ca_node *member)
 {
 	uint64_t node = member->id;
 	const struct target *t = target_of(d, node);
-	enum outcome outcome = t != NULL ? t->outcome : UNREACHABLE;
+	enum delivery_outcome outcome =
+	    t != NULL ? t->outcome : DELIVERY_UNREACHABLE;
 	const char *why = t != NULL ? t->why.text : "it has no API address";
-	json_t *o = json_object();
 	const char *until;
 	bool in_force, unlimited;
 
-	if (outcome == UNREACHABLE && d->index != 0 && has_applied(d, node))
-		outcome = LOGGED;
-	in_force = outcome == LOGGED ||
-		   (outcome == JOURNALED && t->blocks != d->is_lift);
-	unlimited = outcome < JOURNALED &&
-		    (outcome == UNREACHABLE || t->online) &&
+	if (outcome == DELIVERY_UNREACHABLE && d->index != 0 &&
+	    has_applied(d, node))
+		outcome = DELIVERY_LOGGED;
+	in_force =
+	    outcome == DELIVERY_LOGGED ||
+	    (outcome == DELIVERY_JOURNALED && t->answer.blocks != d->is_lift);
+	unlimited = outcome < DELIVERY_JOURNALED &&
+		    (outcome == DELIVERY_UNREACHABLE || t->online) &&
 		    others_may_have_quorum(d);
 	until =
 	    in_force || unlimited || d->is_lift ? NULL : window_end(d, node);
-	json_set(o, "id", json_u64(node));
-	json_set(o, "cluster", json_span(member->cluster));
-	json_set(o, "outcome", json_string(outcomes[outcome]));
-	json_set(o, "in_force", json_boolean(in_force));
-	if (outcome == JOURNALED && t->revoked != NULL)
-		json_set(o, "revoked", json_incref(t->revoked));
-	json_set(o, "may_issue_until",
-	    until != NULL ? json_string(until) : json_null());
-	json_set(o, "may_have_quorum", json_boolean(unlimited));
-	json_set(o, "why",
-	    outcome < JOURNALED ? json_span(span_str(why)) : json_null());
-	return o;
+	*row = (struct delivery_row){.id = node,
+	    .cluster = session_keep_text(d->s, member->cluster),
+	    .outcome = outcome,
+	    .why = outcome < DELIVERY_JOURNALED
+		       ? session_keep_text(d->s, span_str(why))
+		       : NULL,
+	    .in_force = in_force,
+	    .counts = outcome == DELIVERY_JOURNALED && t->answer.counts,
+	    .revoked = outcome == DELIVERY_JOURNALED ? t->answer.revoked : 0,
+	    .may_issue_until =
+		until != NULL ? session_keep_text(d->s, span_str(until)) : NULL,
+	    .may_have_quorum = unlimited};
+	return row->cluster != NULL &&
+	       (row->why != NULL || outcome >= DELIVERY_JOURNALED) &&
+	       (row->may_issue_until != NULL || until == NULL);
 }
 
 static enum code add_rows(struct delivery *d, struct err *e)
 {
-	enum code rc = E_OK;
+	struct change_reach *reach = &d->s->change->reach;
+	struct delivery_row *rows = reallocarray(
+	    reach->nodes, reach->nodes_n + d->v->nodes_n + 1, sizeof(*rows));
 
-	for (size_t i = 0; rc == E_OK && i < d->v->nodes_n; i++)
-		if (!d->v->nodes[i].removed)
-			rc = json_add_row(d->s->change->reach.delivery,
-			    row_of(d, &d->v->nodes[i]), e);
-	return rc;
+	if (rows == NULL)
+		return err_nomem(e);
+	reach->nodes = rows;
+	for (size_t i = 0; i < d->v->nodes_n; i++) {
+		if (d->v->nodes[i].removed)
+			continue;
+		if (!fill_row(&rows[reach->nodes_n], d, &d->v->nodes[i]))
+			return err_nomem(e);
+		reach->nodes_n++;
+	}
+	return E_OK;
 }
 
 /* ---- All of it ---- */
@@ -512,7 +527,7 @@ static const char *noun(const struct delivery *d)
 static const char *cause(const struct delivery *d)
 {
 	for (size_t i = 0; d->log_rc == E_UNAVAILABLE && i < d->list.n; i++)
-		if (d->targets[i].outcome == REFUSED &&
+		if (d->targets[i].outcome == DELIVERY_REFUSED &&
 		    d->targets[i].why.code != E_CONFLICT &&
 		    d->targets[i].why.code != E_UNAVAILABLE)
 			return d->targets[i].why.text;
@@ -521,15 +536,13 @@ static const char *cause(const struct delivery *d)
 
 static enum code verdict(const struct delivery *d, struct err *e)
 {
-	const json_t *rows = d->s->change->reach.delivery;
-
 	if (d->log_rc == E_OK)
 		return E_OK;
 	if (d->log_rc == E_TIMEOUT)
 		return err_set(e, E_TIMEOUT, "%s", d->log_why.text);
-	if (output_find(rows, "outcome", outcomes[JOURNALED]) != NULL)
+	if (deliver_count(d->s, DELIVERY_JOURNALED) > 0)
 		return E_OK;
-	if (output_find(rows, "outcome", outcomes[UNKNOWN]) != NULL)
+	if (deliver_count(d->s, DELIVERY_UNKNOWN) > 0)
 		return err_set(e, E_TIMEOUT,
 		    "outcome unknown: no node confirmed the %s; check "
 		    "each with `quorate audit --server NODE`",
@@ -600,10 +613,8 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	rc = deliver(d, look, e);
 	if (index != NULL)
 		*index = d->index;
-	for (size_t i = 0; i < d->list.n; i++) {
+	for (size_t i = 0; i < d->list.n; i++)
 		node_status_free(d->targets[i].status);
-		json_decref(d->targets[i].revoked);
-	}
 	free(d);
 	return rc;
 }

@@ -3,10 +3,10 @@
 #ifndef QUORATE_CLI_DELIVER_H
 #define QUORATE_CLI_DELIVER_H
 
-#include "cli/session/session.h"
+#include "cli/change/change.h"
 
 /* Call it before a revocation is prepared.  If a node may issue offline, it
- * sets s->change->reach.delivery, and without a quorum it also does
+ * sets s->change->reach.delivers, and without a quorum it also does
  * local_enter().  Otherwise the session behaves as it did. */
 enum code deliver_begin(struct session *s, struct err *e) MUST_CHECK;
 
@@ -15,24 +15,29 @@ enum code deliver_begin(struct session *s, struct err *e) MUST_CHECK;
 enum code deliver_begin_suspension(
     struct session *s, const struct ca_suspend *c, struct err *e) MUST_CHECK;
 
+/* From now on only the log takes the commands.  It drops the rows. */
+void deliver_end(struct session *s);
+
 /* Does an offline node accept these commands? */
 bool deliver_takes(const struct ca_admin *commands, size_t n);
 /* Are they all revocations? */
 bool deliver_revokes(const struct ca_admin *commands, size_t n);
 
 /* As session_send(), and then to each node that the log did not reach.  It adds
- * a row for each node to s->change->reach.delivery (docs/how-to/revoke.md has
- * the fields). E_OK with *index 0: it is not logged, and at least one node has
- * journaled it. After an error the rows, if there are any, are still worth
- * printing. */
+ * a row for each node to s->change->reach.nodes.  E_OK with *index 0: it is not
+ * logged, and at least one node has journaled it. After an error the rows, if
+ * there are any, are still worth printing. */
 enum code deliver_send(struct session *s, struct span signed_msg,
     const char *look, uint64_t *index, struct err *e) MUST_CHECK;
 
 /* ---- deliver_report.c ---- */
 
-/* Does s->change->reach.delivery have that outcome for the node? */
+/* The rows, with the fields of docs/how-to/revoke.md.  NULL: out of memory. */
+json_t *deliver_json(const struct session *s);
+size_t deliver_count(const struct session *s, enum delivery_outcome outcome);
+/* Does the node's row have that outcome? */
 bool deliver_outcome_is(
-    const struct session *s, uint64_t node, const char *outcome);
+    const struct session *s, uint64_t node, enum delivery_outcome outcome);
 /* What happened at each node, and what did not.  If all have applied it from
  * the log, only with --verbose. */
 void deliver_print(FILE *f, const struct session *s);

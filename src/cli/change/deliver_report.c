@@ -9,28 +9,69 @@
 #include "cli/term/output.h"
 #include "json/json.h"
 
-static bool has_outcome(const json_t *row, const char *outcome)
+#define EACH_ROW(s, row)                                                       \
+	for (const struct delivery_row *row = (s)->change->reach.nodes;        \
+	     row != NULL &&                                                    \
+	     row < (s)->change->reach.nodes + (s)->change->reach.nodes_n;      \
+	     row++)
+
+static json_t *text_or_null(const char *text)
 {
-	return strcmp(output_string(row, "outcome"), outcome) == 0;
+	return text != NULL ? json_string(text) : json_null();
+}
+
+static json_t *row_json(const struct delivery_row *row)
+{
+	static const char *const outcomes[] = {
+	    "unreachable", "refused", "unknown", "journaled", "logged"};
+	json_t *o = json_object();
+
+	json_set(o, "id", json_u64(row->id));
+	json_set(o, "cluster", json_string(row->cluster));
+	json_set(o, "outcome", json_string(outcomes[row->outcome]));
+	json_set(o, "in_force", json_boolean(row->in_force));
+	if (row->counts)
+		json_set(o, "revoked", json_u64(row->revoked));
+	json_set(o, "may_issue_until", text_or_null(row->may_issue_until));
+	json_set(o, "may_have_quorum", json_boolean(row->may_have_quorum));
+	json_set(o, "why", text_or_null(row->why));
+	return o;
+}
+
+json_t *deliver_json(const struct session *s)
+{
+	json_auto_t *rows = json_array();
+
+	EACH_ROW(s, row)
+		if (json_add_row(rows, row_json(row), NULL) != E_OK)
+			return NULL;
+	return json_incref(rows);
+}
+
+size_t deliver_count(const struct session *s, enum delivery_outcome outcome)
+{
+	size_t n = 0;
+
+	EACH_ROW(s, row)
+		n += row->outcome == outcome;
+	return n;
 }
 
 bool deliver_outcome_is(
-    const struct session *s, uint64_t node, const char *outcome)
+    const struct session *s, uint64_t node, enum delivery_outcome outcome)
 {
-	for (size_t i = 0; i < json_array_size(s->change->reach.delivery); i++)
-		if (output_number(json_array_get(s->change->reach.delivery, i),
-			"id") == node)
-			return has_outcome(
-			    json_array_get(s->change->reach.delivery, i),
-			    outcome);
+	EACH_ROW(s, row)
+		if (row->id == node)
+			return row->outcome == outcome;
 	return false;
 }
 
 /* A node of 1.1 gives no count, and stops only what is blocked. */
-static void print_journaled(FILE *f, const json_t *row, bool blocks)
+static void print_journaled(
+    FILE *f, const struct delivery_row *row, bool blocks)
 {
-	uint64_t n = output_number(row, "revoked");
-	bool counts = json_is_integer(json_object_get(row, "revoked"));
+	uint64_t n = row->revoked;
+	bool counts = row->counts;
 
 	(void)fputs(
 	    blocks   ? "journaled it, and has stopped issuing what it blocks"
@@ -44,16 +85,16 @@ static void print_journaled(FILE *f, const json_t *row, bool blocks)
 }
 
 /* For a node at which the revocation is not in force. */
-static void print_limit(FILE *f, const json_t *row)
+static void print_limit(FILE *f, const struct delivery_row *row)
 {
-	const char *until = output_string(row, "may_issue_until");
+	const char *until = row->may_issue_until;
 	uint64_t until_ms;
 
-	if (json_is_true(json_object_get(row, "may_have_quorum"))) {
+	if (row->may_have_quorum) {
 		fputs("    It may have a quorum with other nodes, and then it "
 		      "issues until the revocation is logged.\n",
 		    f);
-	} else if (until[0] == '\0') {
+	} else if (until == NULL) {
 		fputs("    It cannot issue without a quorum.\n", f);
 	} else {
 		fputs(time_read(span_str(until), &until_ms) &&
@@ -66,24 +107,24 @@ static void print_limit(FILE *f, const json_t *row)
 	}
 }
 
-static void print_node(FILE *f, const json_t *row)
+static void print_node(FILE *f, const struct delivery_row *row)
 {
-	bool in_force = json_is_true(json_object_get(row, "in_force"));
+	bool in_force = row->in_force;
 
-	fprintf(
-	    f, "  node %llu (", (unsigned long long)output_number(row, "id"));
-	output_text(f, output_string(row, "cluster"));
+	fprintf(f, "  node %llu (", (unsigned long long)row->id);
+	output_text(f, row->cluster);
 	fputs("): ", f);
-	if (has_outcome(row, "logged")) {
+	if (row->outcome == DELIVERY_LOGGED) {
 		fputs("applied it from the log", f);
-	} else if (has_outcome(row, "journaled")) {
+	} else if (row->outcome == DELIVERY_JOURNALED) {
 		print_journaled(f, row, in_force);
 	} else {
-		fputs(has_outcome(row, "unreachable") ? "was not reached: "
-		      : has_outcome(row, "refused")   ? "did not accept it: "
-						      : "did not confirm it: ",
+		fputs(row->outcome == DELIVERY_UNREACHABLE ? "was not reached: "
+		      : row->outcome == DELIVERY_REFUSED
+			  ? "did not accept it: "
+			  : "did not confirm it: ",
 		    f);
-		output_text(f, output_string(row, "why"));
+		output_text(f, row->why);
 	}
 	fputs(".\n", f);
 	if (!in_force)
@@ -92,41 +133,24 @@ static void print_node(FILE *f, const json_t *row)
 
 void deliver_print(FILE *f, const struct session *s)
 {
-	bool news = cli_flag(s->args, "--verbose");
-
-	for (size_t i = 0; i < json_array_size(s->change->reach.delivery); i++)
-		news |= !has_outcome(
-		    json_array_get(s->change->reach.delivery, i), "logged");
-	for (size_t i = 0;
-	     news && i < json_array_size(s->change->reach.delivery); i++)
-		print_node(f, json_array_get(s->change->reach.delivery, i));
+	if (cli_flag(s->args, "--verbose") ||
+	    deliver_count(s, DELIVERY_LOGGED) < s->change->reach.nodes_n)
+		EACH_ROW(s, row)
+			print_node(f, row);
 }
 
 uint64_t deliver_revoked(const struct session *s)
 {
 	uint64_t most = 0;
 
-	for (size_t i = 0; i < json_array_size(s->change->reach.delivery);
-	     i++) {
-		uint64_t n = output_number(
-		    json_array_get(s->change->reach.delivery, i), "revoked");
-
-		most = n > most ? n : most;
-	}
+	EACH_ROW(s, row)
+		most = row->revoked > most ? row->revoked : most;
 	return most;
 }
 
 bool deliver_was_declined(const struct session *s)
 {
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(s->change->reach.delivery, i, row)
-	{
-		if (!has_outcome(row, "logged") &&
-		    !has_outcome(row, "journaled") &&
-		    !has_outcome(row, "unreachable"))
-			return true;
-	}
-	return false;
+	return deliver_count(s, DELIVERY_REFUSED) +
+		   deliver_count(s, DELIVERY_UNKNOWN) >
+	       0;
 }

@@ -15,6 +15,7 @@
 #include "pki/foreign/upstream_crl.h"
 #include "pki/trust_check.h"
 #include "pki/mesh_crls.h"
+#include "cli/answers/cert_row.h"
 
 #define GUIDE "docs/how-to/corporate-root.md"
 /* What Istio's ConfigMap has room for, beside our own CRLs. */
@@ -258,17 +259,18 @@ static enum code has_single_path(
     struct session *s, struct span profile, bool *has, struct err *e)
 {
 	char path[200];
-	json_t *page = NULL, *certs;
+	json_t *answer = NULL;
+	struct cert_page page;
 	enum code rc;
 
 	snprintf(path, sizeof(path),
 	    "/v1/certs?cursor=start&limit=1000&state=valid&profile=%.*s",
 	    SPAN_ARG(profile));
-	rc = session_get(s, path, &page, e);
-	*has = !json_is_null(json_object_get(page, "cursor"));
-	certs = json_object_get(page, "certs");
-	for (size_t i = 0; i < json_array_size(certs); i++) {
-		struct span door = json_text(json_array_get(certs, i), "door");
+	rc = session_get(s, path, &answer, e);
+	page = cert_page_of(answer);
+	*has = !page.has_cursor.no;
+	for (size_t i = 0; i < json_array_size(page.certs); i++) {
+		struct span door = span_str(cert_row_at(page.certs, i).door);
 
 		*has |= (words_bit(door_words, door) & SINGLE_PATH_DOORS) != 0;
 	}

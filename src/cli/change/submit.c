@@ -12,6 +12,7 @@
 #include "cli/session/session.h"
 #include "cli/term/output.h"
 #include "wire/schema.h"
+#include "cli/answers/receipts.h"
 
 /* So long a command whose outcome is unknown may still be applied: after that
  * an operator who looks knows for certain. */
@@ -23,14 +24,13 @@ static enum code applied(struct session *s, const json_t *answer,
 {
 	/* To prove it may ask other nodes. */
 	const char *server = client_answered(s->client);
+	struct applied_answer said = applied_answer_of(answer);
 
-	*index = output_number(answer, "index");
-	s->change->outcome.revoked = output_number(answer, "revoked");
-	s->change->outcome.revoked_before =
-	    output_number(answer, "revoked_before");
-	s->change->outcome.issuers = output_number(answer, "issuers");
-	s->change->outcome.revoking =
-	    json_is_true(json_object_get(answer, "revoking"));
+	*index = said.index;
+	s->change->outcome.revoked = said.revoked;
+	s->change->outcome.revoked_before = said.revoked_before;
+	s->change->outcome.issuers = said.issuers;
+	s->change->outcome.revoking = said.revoking.yes;
 	s->proved = session_prove(s, *index, sent, e) == E_OK;
 	if (s->proved)
 		return E_OK;
@@ -82,7 +82,7 @@ static enum code send_signed(struct session *s, struct span signed_msg,
 
 	if (rc != E_OK)
 		return err_wrap(e, rc, "nothing was sent");
-	return s->change->reach.delivery != NULL
+	return s->change->reach.delivers
 		   ? deliver_send(s, signed_msg, look, index, e)
 		   : session_send(s, signed_msg, look, index, e);
 }
@@ -96,7 +96,7 @@ static enum code decided_on(struct session *s, const struct ca_admin *commands,
 	enum code rc;
 
 	if (s->local != NULL &&
-	    (s->change->reach.delivery == NULL || !deliver_takes(commands, n)))
+	    (!s->change->reach.delivers || !deliver_takes(commands, n)))
 		return err_set(e, E_UNAVAILABLE,
 		    "there is no quorum, and this command is not signed on the "
 		    "basis of one node's local state");

@@ -8,6 +8,7 @@
 #include "base/platform.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
+#include "cli/answers/receipts.h"
 
 extern char **environ;
 
@@ -67,7 +68,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		return rc;
 	client_answered_https(s->client, server);
 	snprintf(link, sizeof(link), "https://%s/#%s", server,
-	    output_string(o, "code"));
+	    page_answer_of(o).code);
 	if (a->form == FORM_JSON) {
 		json_object_set_new(o, "link", json_string(link));
 		rc = output_json(a->out, o, e);
@@ -79,7 +80,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		    "%s/root.pem.\n",
 		    show(s, link) ? "Opening the link in your browser."
 				  : "Open the link in a browser.",
-		    (unsigned long long)output_number(o, "ends_in_s"), s->dir);
+		    (unsigned long long)page_answer_of(o).ends_in_s, s->dir);
 	}
 	return rc;
 }

@@ -22,6 +22,7 @@
 #include "cli/term/wait.h"
 #include "datadir/pending.h"
 #include "datadir/stage.h"
+#include "json/json.h"
 
 #define ONLY_SERVER_MS 5000
 #define RATION_MS 35000 /* three turns, because others may take theirs first */
@@ -479,4 +480,12 @@ enum code session_node_view(
 
 	*out = node_view_of(rc == E_OK ? answer : NULL);
 	return rc;
+}
+
+const char *session_keep_text(struct session *s, struct span text)
+{
+	json_t *kept = json_span(text);
+
+	return session_keep(s, kept, NULL) == E_OK ? json_string_value(kept)
+						   : NULL;
 }

@@ -102,6 +102,8 @@ void session_sign_in(struct session *s);
 const char *session_consistency(const struct session *s);
 /* The session drops o when it ends. */
 enum code session_keep(struct session *s, json_t *o, struct err *e) MUST_CHECK;
+/* A copy as valid UTF-8, which lasts as long.  NULL: out of memory. */
+const char *session_keep_text(struct session *s, struct span text);
 /* quorum.c: returns rc.  Where that is for want of a quorum, e names who is
  * missing. */
 enum code session_why(struct session *s, enum code rc, struct err *e);

@@ -10,6 +10,7 @@
 #include "cli/term/look.h"
 #include "cli/term/terminal.h"
 
+#define FIELDS_MAX 64
 #define COLUMNS_MAX 16
 #define GAP 2         /* between columns */
 #define LAST_LEAST 16 /* room in which a cell goes on below itself */
@@ -172,6 +173,22 @@ void output_fields(FILE *f, const json_t *o, const struct column *columns)
 		print_cell(
 		    f, &l, width + GAP, 0, &cell, ink_of(&cell, c->look));
 	}
+}
+
+void output_fields_set(FILE *f, const json_t *o, const struct column *columns)
+{
+	struct column used[FIELDS_MAX + 1] = {{0}};
+	size_t n = 0;
+
+	for (const struct column *c = columns;
+	     c->title != NULL && n < FIELDS_MAX; c++) {
+		const json_t *v = json_object_get(o, c->field);
+
+		if (json_is_integer(v) ||
+		    json_string_length(v) + json_array_size(v) > 0)
+			used[n++] = *c;
+	}
+	output_fields(f, o, used);
 }
 
 void output_text(FILE *f, const char *s)

@@ -33,6 +33,8 @@ struct column {
 void output_table(FILE *f, const json_t *rows, const struct column *columns);
 /* One line a field: "title   value"; hashes and times are whole here. */
 void output_fields(FILE *f, const json_t *o, const struct column *columns);
+/* The same without the fields that have no text, number or item. */
+void output_fields_set(FILE *f, const json_t *o, const struct column *columns);
 /* Where a command's sentences go: a->out, or NULL if it prints JSON. */
 FILE *output_words(const struct cli_args *a);
 /* Text with control and non-UTF-8 bytes as \xNN. */

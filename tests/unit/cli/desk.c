@@ -295,7 +295,10 @@ enum code __wrap_session_trust(
 	    .ttl_max_s = 86400,
 	    .renew_max_s = 86400,
 	    .issuer_settle_ms = 120000,
-	    .admin_signatures = 1};
+	    .admin_signatures = 1,
+	    .retention_s = 2592000,
+	    .witnesses = {span_str("a"), span_str("b")},
+	    .witnesses_n = 2};
 	view.profiles = &web;
 	view.profiles_n = 1;
 	buf_clear(&root);
