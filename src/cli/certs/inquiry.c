@@ -9,6 +9,7 @@
 #include "cli/term/output.h"
 #include "wire/wire.h"
 #include "json/json.h"
+#include "cli/answers/status_merge.h"
 
 /* ---- What to ask ---- */
 
@@ -123,7 +124,7 @@ void inquiry_close(struct inquiry *in)
 static enum code read_answer(
     const struct inquiry *in, struct inquiry_slot *slot, struct err *e)
 {
-	uint64_t id = output_number(slot->json, "id");
+	uint64_t id = status_id(slot->json);
 	const struct answer_hints hints = {.index = in->q.index,
 	    .has = id == in->q.shown_by ||
 		   deliver_outcome_is(in->s, id, DELIVERY_JOURNALED)};

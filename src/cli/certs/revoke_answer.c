@@ -21,6 +21,7 @@
 #include "deny/deny_policy.h"
 #include "json/json.h"
 #include "cli/answers/block_row.h"
+#include "cli/answers/status_merge.h"
 
 /* For so long, the removal of a released rule is awaited. */
 #define REMOVAL_MS 3000
@@ -497,8 +498,8 @@ bool revoke_answer_held(
 	WAIT_LOOP(w, .limit_ms = REMOVAL_MS, .brief = true) {
 		if ((rc = others_held_rules(s, rule, &all, &why)) != E_OK)
 			break;
-		row = output_find(all, "rule", rule);
-		if (!json_is_true(json_object_get(row, "released")))
+		row = held_rule_find(all, rule);
+		if (!held_rule_of(row).released.yes)
 			break;
 	}
 	if (rc != E_OK)

@@ -2,6 +2,7 @@
 #include "cli/session/unlogged.h"
 
 #include "cli/term/output.h"
+#include "cli/answers/cert_row.h"
 
 #define PAGE 1000
 
@@ -28,12 +29,11 @@ static enum code get_page(struct session *s, struct span filter, uint64_t most,
 	rc = buf_check(&path, e);
 	if (rc == E_OK)
 		rc = client_get_json(s->client, (const char *)path.p, &o, e);
-	if (rc == E_OK &&
-	    json_array_extend(all, json_object_get(o, "certs")) != 0)
+	if (rc == E_OK && json_array_extend(all, cert_page_of(o).certs) != 0)
 		rc = err_set(e, E_INTERNAL,
 		    "%s returned no list of certificates",
 		    client_answered(s->client));
-	next = output_number(o, "next");
+	next = cert_page_of(o).next;
 	*at = next > *at ? next : 0;
 	return rc;
 }

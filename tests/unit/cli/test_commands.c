@@ -70,7 +70,7 @@ TEST(lists_are_tables)
 			   "issuer CRL URL      -\n"
 			   "issuer AIA URL      -\n"
 			   "issuer policies     -\n"
-			   "key copies          -\n"},
+			   "key copies          no\n"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
