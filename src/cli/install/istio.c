@@ -20,7 +20,7 @@ static void hand_over(struct install *in, const struct site *primary)
 	buf_printf(&command, "quorate migrate plan --kube-context %s",
 	    SHELL_WORD(primary->n->context));
 	INSTALL_EACH_SITE(in, s)
-		if (s->has_mesh && s->mesh.remote != NULL &&
+		if (s->has_mesh && s->mesh.is_remote &&
 		    s->n->istiod != ISTIOD_HERE)
 			buf_printf(&command, " --remote-context %s",
 			    SHELL_WORD(s->n->context));
@@ -61,9 +61,9 @@ enum code step_istio(struct install *in, struct err *e)
 				hand_over(in, s);
 			else if (!in->halted)
 				hand_over(in, &in->sites[0]);
-		} else if (json_array_size(s->mesh.istiods) == 0 &&
+		} else if (s->mesh.istiods.n == 0 &&
 			   (s->n->istiod == ISTIOD_HERE ||
-			       s->mesh.remote == NULL)) {
+			       !s->mesh.is_remote)) {
 			rc = ask_for_istio(in, s, e);
 		} else {
 			install_say(in, STEP_DONE, "Istio in %s uses quorate",

@@ -116,30 +116,23 @@ enum code site_read_mesh(struct site *s, struct err *e)
 	rc = mesh_read(&s->mesh, s->n->context, ISTIO_NS, e);
 	if (rc == E_OK && !s->mesh.has_pods)
 		rc = err_set(e, E_UNAVAILABLE, "%s",
-		    json_array_size(s->mesh.unseen) > 0
-			? json_string_value(json_array_get(s->mesh.unseen, 0))
-			: "cannot read the pods");
+		    s->mesh.unseen.n > 0 ? s->mesh.unseen.v[0]
+					 : "cannot read the pods");
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc, "looking for a mesh in context %s",
 				s->n->context);
 }
 
-static bool any_asks_elsewhere(const json_t *rows)
-{
-	for (size_t i = 0; i < json_array_size(rows); i++) {
-		const json_t *row = json_array_get(rows, i);
-
-		if (json_is_true(json_object_get(row, "ca")) ||
-		    (strcmp(output_string(row, "ca_address"),
-			 OBJECTS_CA_ADDRESS) != 0 &&
-			output_string(row, "pod_signer")[0] == '\0'))
-			return true;
-	}
-	return false;
-}
-
 bool site_has_old_ca(const struct site *s)
 {
-	return s->has_mesh && (any_asks_elsewhere(s->mesh.istiods) ||
-				  any_asks_elsewhere(s->mesh.workloads));
+	if (!s->has_mesh)
+		return false;
+	KUBE_EACH(one, s->mesh.istiods)
+		if (one->ca || strcmp(one->ca_address, OBJECTS_CA_ADDRESS) != 0)
+			return true;
+	KUBE_EACH(one, s->mesh.workloads)
+		if (strcmp(one->ca_address, OBJECTS_CA_ADDRESS) != 0 &&
+		    one->pod_signer[0] == '\0')
+			return true;
+	return false;
 }

@@ -75,8 +75,7 @@ static enum code keep_current(struct install *in, struct site *s, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
-	if (json_array_size(s->mesh.istiods) > 0 ||
-	    s->node.config.kubernetes_istiod) {
+	if (s->mesh.istiods.n > 0 || s->node.config.kubernetes_istiod) {
 		install_say(in, STEP_ASK,
 		    "the standby istiod in %s has been started; stop it when "
 		    "the istiod in %s is back",

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cli/kube/mesh_parts.h"
-#include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 
 /* ---- Shell words ---- */
@@ -33,9 +32,9 @@ void mesh_kubectl_command(struct buf *b, const struct mesh *m, const char *ns)
 
 /* ---- Values of Istio's charts ---- */
 
-bool mesh_is_from_helm(const json_t *row)
+bool mesh_is_from_helm(const struct mesh_chart *chart)
 {
-	return output_string(row, "release")[0] != '\0';
+	return chart->release[0] != '\0';
 }
 
 static bool is_shared_value(const char *value)
@@ -47,9 +46,9 @@ static bool is_shared_value(const char *value)
 /* istioctl takes one value for each --set, below "values." and the chart's
  * name.  The global ones have no chart's name, and meshConfig has neither. */
 static void istioctl_command(struct buf *b, const struct mesh *m,
-    const json_t *row, const char *component, const char *values)
+    const struct mesh_chart *chart, const char *component, const char *values)
 {
-	const char *revision = output_string(row, "revision");
+	const char *revision = chart->revision;
 
 	mesh_command(b,
 	    "istioctl install --context %q --filename YOUR-SETTINGS.yaml",
@@ -68,45 +67,44 @@ static void istioctl_command(struct buf *b, const struct mesh *m,
 	}
 }
 
-void mesh_istioctl_command(
-    struct buf *b, const struct mesh *m, const json_t *row, const char *values)
+void mesh_istioctl_command(struct buf *b, const struct mesh *m,
+    const struct mesh_chart *chart, const char *values)
 {
-	istioctl_command(b, m, row, "", values);
+	istioctl_command(b, m, chart, "", values);
 }
 
 /* Without --version, Helm would also upgrade to the newest chart. */
-static void helm_command(struct buf *b, const struct mesh *m, const json_t *row,
-    const char *chart, const char *values)
+static void helm_command(struct buf *b, const struct mesh *m,
+    const struct mesh_chart *chart, const char *name, const char *values)
 {
-	const char *version = output_string(row, "version");
-	const char *ns = output_string(row, "namespace");
+	const char *version = chart->version;
+	const char *ns = chart->ns;
 
 	if (version[0] == '\0')
-		version = output_string(row, "istio_version");
+		version = chart->istio_version;
 	mesh_command(b,
 	    "helm upgrade %q istio/%s --version %q --kube-context %q "
 	    "--namespace %q --reuse-values --set %q",
-	    output_string(row, "release"), chart,
-	    version[0] != '\0' ? version : "YOUR-VERSION", m->kubectl.context,
-	    ns[0] != '\0' ? ns : m->kubectl.ns, values);
+	    chart->release, name, version[0] != '\0' ? version : "YOUR-VERSION",
+	    m->kubectl.context, ns[0] != '\0' ? ns : m->kubectl.ns, values);
 }
 
 void mesh_istiod_command(struct buf *b, const struct mesh *m,
-    const json_t *istiod, const char *values)
+    const struct mesh_chart *chart, const char *values)
 {
-	if (!mesh_is_from_helm(istiod))
-		mesh_istioctl_command(b, m, istiod, values);
+	if (!mesh_is_from_helm(chart))
+		mesh_istioctl_command(b, m, chart, values);
 	else
-		helm_command(b, m, istiod, "istiod", values);
+		helm_command(b, m, chart, "istiod", values);
 }
 
 void mesh_ztunnel_command(struct buf *b, const struct mesh *m,
-    const json_t *ztunnel, const char *values)
+    const struct mesh_chart *chart, const char *values)
 {
-	if (!mesh_is_from_helm(ztunnel))
-		istioctl_command(b, m, ztunnel, "ztunnel.", values);
+	if (!mesh_is_from_helm(chart))
+		istioctl_command(b, m, chart, "ztunnel.", values);
 	else
-		helm_command(b, m, ztunnel, "ztunnel", values);
+		helm_command(b, m, chart, "ztunnel", values);
 }
 
 /* ---- What controls a workload ---- */
@@ -130,25 +128,47 @@ void mesh_ztunnel_command(struct buf *b, const struct mesh *m,
 	"{{\"\\n\"}}{{end}}"
 /* clang-format on */
 
-enum { KEY, STRATEGY, PAUSED, OPERATOR, TEMPLATE_CA_ADDRESS, FIELDS };
+enum { STRATEGY, PAUSED, OPERATOR, TEMPLATE_CA_ADDRESS, FIELDS };
 
-/* By "NAMESPACE KIND/NAME". */
-static json_t *take_controllers(char *text)
+/* The lines by their key, "NAMESPACE KIND/NAME". */
+static json_t *index_lines(char *text)
 {
 	json_t *all = json_object();
 	char *line;
 
 	while ((line = strsep(&text, "\n")) != NULL) {
-		const char *f[FIELDS];
+		const char *key = strsep(&line, "\t");
 
-		for (size_t i = 0; i < FIELDS; i++)
-			f[i] = line != NULL ? strsep(&line, "\t") : "";
-		json_object_set_new(all, f[KEY],
-		    json_pack("{s:s, s:b, s:s, s:s}", "strategy", f[STRATEGY],
-			"paused", f[PAUSED][0] != '\0', "operator", f[OPERATOR],
-			"template_ca", f[TEMPLATE_CA_ADDRESS]));
+		json_object_set_new(
+		    all, key, json_string(line != NULL ? line : ""));
 	}
 	return all;
+}
+
+/* line: the fields after the key; NULL if kubectl printed none, because other
+ * projects have kinds of the same names. */
+static struct controller controller_of(struct kube_pool *pool, const char *line)
+{
+	const char *f[FIELDS];
+
+	if (line == NULL)
+		return (struct controller){.foreign = true};
+	for (size_t i = 0; i < FIELDS; i++) {
+		size_t len = strcspn(line, "\t");
+
+		f[i] = kube_pool_printf(pool, "%.*s", (int)len, line);
+		line += len + (line[len] == '\t');
+	}
+	return (struct controller){
+	    .of_gateway = strcmp(f[OPERATOR], "Gateway") == 0,
+	    .of_operator =
+		f[OPERATOR][0] != '\0' && strcmp(f[OPERATOR], "Gateway") != 0,
+	    .injected = f[TEMPLATE_CA_ADDRESS][0] != '\0',
+	    .paused = f[PAUSED][0] != '\0',
+	    .leaves_pods = strcmp(f[STRATEGY], "OnDelete") == 0 ||
+			   strstr(f[STRATEGY], "partition") != NULL,
+	    .recreates = strcmp(f[STRATEGY], "Recreate") == 0,
+	};
 }
 
 void mesh_read_controllers(struct mesh *m)
@@ -158,72 +178,62 @@ void mesh_read_controllers(struct mesh *m)
 	    "--all-namespaces", (CONTROLLERS),
 	    "--allow-missing-template-keys=true", NULL};
 	char *text = mesh_get_text(m, "the controllers of workloads", words);
-	json_auto_t *all = text == NULL ? NULL : take_controllers(text);
-	json_t *row;
-	size_t i;
+	json_auto_t *all = text == NULL ? NULL : index_lines(text);
 
 	free(text);
-	if (all == NULL)
-		return;
-	json_array_foreach(m->workloads, i, row)
-	{
+	for (size_t i = 0; all != NULL && i < m->workloads.n; i++) {
+		struct workload *w = &m->workloads.v[i];
 		char key[400];
 
-		snprintf(key, sizeof(key), "%s %s",
-		    output_string(row, "namespace"),
-		    output_string(row, "name"));
-		/* Other projects have kinds of the same names. */
-		if (json_object_update(row, json_object_get(all, key)) != 0)
-			json_object_set_new(row, "foreign", json_true());
+		snprintf(key, sizeof(key), "%s %s", w->ns, w->name);
+		w->controller = controller_of(
+		    &m->pool, json_string_value(json_object_get(all, key)));
 	}
 }
 
 /* ---- Restarts ---- */
 
-static bool is_kind(const json_t *workload, const char *kind)
+static bool is_kind(const struct workload *workload, const char *kind)
 {
-	const char *name = output_string(workload, "name");
+	const char *name = workload->name;
 	size_t len = strlen(kind);
 
 	return strncmp(name, kind, len) == 0 && name[len] == '/';
 }
 
-const char *mesh_restart_obstacle(const json_t *workload)
+const char *mesh_restart_obstacle(const struct workload *workload)
 {
-	const char *strategy = output_string(workload, "strategy");
-	const char *owner = output_string(workload, "operator");
+	const struct controller *c = &workload->controller;
 
 	if (is_kind(workload, "Rollout"))
 		return NULL;
 	if (is_kind(workload, "pod") || is_kind(workload, "Job"))
 		return "a rollout cannot restart it. Recreate it, or let it "
 		       "finish";
-	if (json_is_true(json_object_get(workload, "foreign")) ||
-	    !(is_kind(workload, "deployment") ||
-		is_kind(workload, "StatefulSet") ||
-		is_kind(workload, "DaemonSet")))
+	if (c->foreign || !(is_kind(workload, "deployment") ||
+			      is_kind(workload, "StatefulSet") ||
+			      is_kind(workload, "DaemonSet")))
 		return "kubectl cannot restart this kind of object. Restart it "
 		       "through its controller, or delete its pods one at a "
 		       "time";
 	/* istiod keeps the annotation that a restart adds to its gateways. */
-	if (strcmp(owner, "Gateway") == 0)
+	if (c->of_gateway)
 		return NULL;
-	if (owner[0] != '\0')
+	if (c->of_operator)
 		return "an operator owns it, and may undo a rollout. Restart "
 		       "it "
 		       "through that operator, or delete its pods one at a "
 		       "time";
-	if (output_string(workload, "template_ca")[0] != '\0')
+	if (c->injected)
 		return "its pod template contains the proxy's settings, so a "
 		       "restart does not change them. Inject it again "
 		       "(istioctl "
 		       "kube-inject), or edit CA_ADDR there";
-	if (json_is_true(json_object_get(workload, "paused")))
+	if (c->paused)
 		return "its rollout is paused. Resume it, or delete its pods "
 		       "one "
 		       "at a time";
-	if (strcmp(strategy, "OnDelete") == 0 ||
-	    strstr(strategy, "partition") != NULL)
+	if (c->leaves_pods)
 		return "its update strategy (OnDelete, or a partition) leaves "
 		       "pods running. Delete its pods one at a time";
 	return NULL;
@@ -231,12 +241,10 @@ const char *mesh_restart_obstacle(const json_t *workload)
 
 /* Argo's controller replaces the pods that are older than spec.restartAt. */
 static void argo_command(
-    struct buf *b, const struct mesh *m, const json_t *workload)
+    struct buf *b, const struct mesh *m, const struct workload *workload)
 {
-	const char *ns = output_string(workload, "namespace");
-	const char *name = strchr(output_string(workload, "name"), '/') + 1;
-	const json_t *pod;
-	size_t i;
+	const char *ns = workload->ns;
+	const char *name = strchr(workload->name, '/') + 1;
 
 	mesh_kubectl_command(b, m, ns);
 	mesh_command(b,
@@ -245,9 +253,8 @@ static void argo_command(
 	    name);
 	mesh_kubectl_command(b, m, ns);
 	mesh_command(b, "wait --for=delete --timeout=1h pod");
-	json_array_foreach(json_object_get(workload, "pods"), i, pod)
-	{
-		mesh_command(b, " %q", json_string_value(pod));
+	KUBE_EACH(pod, workload->pods) {
+		mesh_command(b, " %q", *pod);
 	}
 	mesh_command(b, " && ");
 	mesh_kubectl_command(b, m, ns);
@@ -258,10 +265,10 @@ static void argo_command(
 }
 
 void mesh_restart_command(
-    struct buf *b, const struct mesh *m, const json_t *workload)
+    struct buf *b, const struct mesh *m, const struct workload *workload)
 {
-	const char *ns = output_string(workload, "namespace");
-	const char *name = output_string(workload, "name");
+	const char *ns = workload->ns;
+	const char *name = workload->name;
 
 	if (is_kind(workload, "Rollout")) {
 		argo_command(b, m, workload);
@@ -273,9 +280,9 @@ void mesh_restart_command(
 	mesh_command(b, "rollout status %q", name);
 }
 
-bool mesh_restart_interrupts(const json_t *workload)
+bool mesh_restart_interrupts(const struct workload *workload)
 {
 	if (is_kind(workload, "StatefulSet") || is_kind(workload, "Rollout"))
-		return json_array_size(json_object_get(workload, "pods")) == 1;
-	return strcmp(output_string(workload, "strategy"), "Recreate") == 0;
+		return workload->pods.n == 1;
+	return workload->controller.recreates;
 }

@@ -11,35 +11,34 @@ void mesh_command(struct buf *b, const char *format, ...);
 /* "kubectl --context C --namespace NS ". */
 void mesh_kubectl_command(struct buf *b, const struct mesh *m, const char *ns);
 
-/* Sets Helm values, as "KEY=VALUE,KEY=VALUE", for a row of m->istiods or
- * m->ztunnels, and keeps its version.  istiod's own keys start with "pilot.",
+/* Sets Helm values, as "KEY=VALUE,KEY=VALUE", for an istiod or
+ * a ztunnel, and keeps its version.  istiod's own keys start with "pilot.",
  * because its chart lets those override the same keys without the prefix. */
 void mesh_istiod_command(struct buf *b, const struct mesh *m,
-    const json_t *istiod, const char *values);
+    const struct mesh_chart *chart, const char *values);
 void mesh_ztunnel_command(struct buf *b, const struct mesh *m,
-    const json_t *ztunnel, const char *values);
+    const struct mesh_chart *chart, const char *values);
 /* If not, those two print `istioctl install`: show MESH_ISTIOCTL_FORGETS. */
-bool mesh_is_from_helm(const json_t *row);
+bool mesh_is_from_helm(const struct mesh_chart *chart);
 #define MESH_ISTIOCTL_FORGETS                                                  \
 	"istioctl install resets every value that it is not given, so keep "   \
 	"the value of each --set, also of earlier commands, in "               \
 	"YOUR-SETTINGS.yaml"
 /* For several charts at once: keys start with "pilot.", "ztunnel." or
  * "global.". */
-void mesh_istioctl_command(
-    struct buf *b, const struct mesh *m, const json_t *row, const char *values);
+void mesh_istioctl_command(struct buf *b, const struct mesh *m,
+    const struct mesh_chart *chart, const char *values);
 
 /* Optional, after mesh_read(): lets the functions below recognize Deployments,
  * StatefulSets and DaemonSets that `kubectl rollout restart` does not restart.
- * Their rows of m->workloads get {strategy, paused: bool, operator: the kind of
- * their owner, template_ca: the CA address in their pod template}. */
+ * It sets the controller of each workload. */
 void mesh_read_controllers(struct mesh *m);
-/* Why no command restarts a row of m->workloads, and what to do; or NULL. */
-const char *mesh_restart_obstacle(const json_t *workload);
+/* Why no command restarts a workload, and what to do; or NULL. */
+const char *mesh_restart_obstacle(const struct workload *workload);
 /* Restarts a workload that has no obstacle, and waits for that. */
 void mesh_restart_command(
-    struct buf *b, const struct mesh *m, const json_t *workload);
+    struct buf *b, const struct mesh *m, const struct workload *workload);
 /* Does that stop all of its pods before a new one is ready? */
-bool mesh_restart_interrupts(const json_t *workload);
+bool mesh_restart_interrupts(const struct workload *workload);
 
 #endif

@@ -22,14 +22,16 @@
 
 /* Fills m->workloads and m->has_pods. */
 void mesh_read_pods(struct mesh *m);
+/* Adds the pods of the lines that kubectl prints for that.  It takes any text,
+ * and alters it.  False: a line is not UTF-8, or memory ran out. */
+bool mesh_take_pods(struct mesh *m, char *text);
 /* Fills m->remote_secrets and m->remote. */
 void mesh_read_topology(struct mesh *m);
 
 /* The output of `kubectl get` as a string, which the caller frees.  NULL: it is
  * unseen, and listed as `what`. */
 char *mesh_get_text(struct mesh *m, const char *what, const char *const *words);
-/* "1.27.1" of the image "hub/proxyv2:1.27.1-distroless"; "" if its tag is no
- * version. */
-json_t *mesh_image_version(const char *image);
+/* The same with words that end with --output=json.  It is the pool's. */
+json_t *mesh_get(struct mesh *m, const char *what, const char *const *words);
 
 #endif

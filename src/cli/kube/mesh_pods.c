@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cli/kube/mesh_parts.h"
-#include "cli/term/output.h"
+#include "cli/kube/shape.h"
 
 enum {
 	POD_NS,
@@ -130,96 +130,130 @@ static int before_hash(const char *text, const char *hash)
 /* What a person restarts.  A Deployment and an Argo Rollout name their
  * ReplicaSets after themselves and a hash, which each keeps in its own label.
  */
-static json_t *owner(const char *const f[FIELDS])
+static const char *owner(struct kube_pool *pool, const char *const f[FIELDS])
 {
 	bool set = strcmp(f[OWNER_KIND], "ReplicaSet") == 0;
 	int rollout = before_hash(f[OWNER_NAME], f[ARGO_HASH]);
 	int deployment = before_hash(f[OWNER_NAME], f[HASH]);
 
 	if (f[OWNER_KIND][0] == '\0')
-		return json_sprintf("pod/%s", f[POD_NAME]);
+		return kube_pool_printf(pool, "pod/%s", f[POD_NAME]);
 	if (set && rollout > 0)
-		return json_sprintf("Rollout/%.*s", rollout, f[OWNER_NAME]);
+		return kube_pool_printf(
+		    pool, "Rollout/%.*s", rollout, f[OWNER_NAME]);
 	if (set && deployment > 0)
-		return json_sprintf(
-		    "deployment/%.*s", deployment, f[OWNER_NAME]);
-	return json_sprintf("%s/%s", f[OWNER_KIND], f[OWNER_NAME]);
+		return kube_pool_printf(
+		    pool, "deployment/%.*s", deployment, f[OWNER_NAME]);
+	return kube_pool_printf(pool, "%s/%s", f[OWNER_KIND], f[OWNER_NAME]);
 }
 
-static const char *role_of(const char *const f[FIELDS])
+static enum proxy_role role_of(const char *const f[FIELDS])
 {
 	if (strstr(f[ROLE], " agentgateway") != NULL)
-		return "agentgateway";
+		return PROXY_AGENTGATEWAY;
 	if (f[ZTUNNEL_CA][0] != '\0')
-		return "ztunnel";
-	if (strcmp(f[ROLE], "router") == 0 || strcmp(f[ROLE], "waypoint") == 0)
-		return f[ROLE];
-	return "sidecar";
+		return PROXY_ZTUNNEL;
+	if (strcmp(f[ROLE], "router") == 0)
+		return PROXY_ROUTER;
+	return strcmp(f[ROLE], "waypoint") == 0 ? PROXY_WAYPOINT
+						: PROXY_SIDECAR;
 }
 
 /* What the pods of one row have in common. */
-static json_t *describe(const char *const f[FIELDS])
+static struct workload describe(
+    struct kube_pool *pool, const char *const f[FIELDS])
 {
-	const char *role = role_of(f);
-	bool ztunnel = strcmp(role, "ztunnel") == 0;
-	json_t *env = json_pack("{s:s, s:s, s:s, s:s, s:s}", "TRUST_DOMAIN",
-	    f[TRUST_DOMAIN], "PILOT_CERT_PROVIDER", f[CERT_PROVIDER],
-	    "PILOT_ENABLE_CA_CRL", f[ENABLE_CRL], "CRL_PATH", f[CRL_PATH],
-	    "DISABLE_ENVOY", f[DISABLE_ENVOY]);
+	return (struct workload){
+	    .name = owner(pool, f),
+	    .ns = f[POD_NS],
+	    .revision = f[REVISION][0] != '\0' ? f[REVISION] : "default",
+	    .cluster = f[CLUSTER],
+	    .istio_version = mesh_image_version(pool, f[IMAGE]),
+	    .ca_address = f[ZTUNNEL_CA][0] != '\0' ? f[ZTUNNEL_CA] : f[CA],
+	    .role = role_of(f),
+	    .managed = f[MANAGED][0] != '\0',
+	    .gateway_class = f[GATEWAY_CLASS],
+	    .trust_domain = f[TRUST_DOMAIN],
+	    .cert_provider = f[CERT_PROVIDER],
+	    .root_map = f[ROOT_MAP],
+	    .crl_map = f[CRL_MAP],
+	    .crl_sub_path = f[CRL_SUB_PATH][0] != '\0',
+	    .crl_disabled = !shape_is_on(f[ENABLE_CRL], true),
+	    .crl_path = f[CRL_PATH],
+	    .audience = f[AUDIENCE],
+	    .pod_signer = f[POD_SIGNER],
+	    .socket = f[SOCKET][0] != '\0',
+	    .proxyless = shape_is_on(f[DISABLE_ENVOY], false),
+	    .started = "",
+	    .running = "",
+	};
+}
 
-	return json_pack("{s:s, s:o, s:s, s:b, s:b, s:s, s:s, s:o, s:s, s:b, "
-			 "s:s, s:s, s:b, s:s, s:s, s:b, s:s, s:b, s:o}",
-	    "namespace", f[POD_NS], "name", owner(f), "ca_address",
-	    f[ZTUNNEL_CA][0] != '\0' ? f[ZTUNNEL_CA] : f[CA], "ztunnel",
-	    ztunnel, "gateway", !ztunnel && strcmp(role, "sidecar") != 0,
-	    "role", role, "revision",
-	    f[REVISION][0] != '\0' ? f[REVISION] : "default", "istio_version",
-	    mesh_image_version(f[IMAGE]), "cluster", f[CLUSTER], "crl",
-	    f[CRL][0] != '\0', "crl_map", f[CRL_MAP], "root_map", f[ROOT_MAP],
-	    "crl_sub_path", f[CRL_SUB_PATH][0] != '\0', "audience", f[AUDIENCE],
-	    "pod_signer", f[POD_SIGNER], "socket", f[SOCKET][0] != '\0',
-	    "gateway_class", f[GATEWAY_CLASS], "managed", f[MANAGED][0] != '\0',
-	    "env", env);
+/* Pods share a row if this is the same.  No field contains a tab. */
+static bool make_key(
+    struct buf *key, const struct workload *w, const char *const f[FIELDS])
+{
+	const char *const texts[] = {w->ns, w->name, w->revision, w->cluster,
+	    w->istio_version, w->ca_address, w->gateway_class, w->trust_domain,
+	    w->cert_provider, w->root_map, w->crl_map, w->crl_path, w->audience,
+	    w->pod_signer, f[ENABLE_CRL], f[DISABLE_ENVOY]};
+
+	buf_printf(key, "%d %d %d %d %d", (int)w->role, w->managed,
+	    f[CRL][0] != '\0', w->crl_sub_path, w->socket);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		buf_printf(key, "\t%s", texts[i]);
+	return buf_add_u8(key, 0) && !key->failed;
 }
 
 /* Times in RFC 3339 and UTC sort as texts; "" is no time. */
-static bool keep_earliest(json_t *row, const char *name, const char *time)
+static const char *earlier(const char *a, const char *b)
 {
-	const char *had = output_string(row, name);
-
-	if (had[0] != '\0' && (time[0] == '\0' || strcmp(had, time) <= 0))
-		return true;
-	return json_object_set_new(row, name, json_string(time)) == 0;
+	return a[0] != '\0' && (b[0] == '\0' || strcmp(a, b) <= 0) ? a : b;
 }
 
-/* rows: the rows of m->workloads by their description. */
-static bool add_pod(struct mesh *m, json_t *rows, const char *const f[FIELDS])
+/* places: where each key's row is in m->workloads. */
+static bool add_pod(struct mesh *m, json_t *places, const char *const f[FIELDS])
 {
-	json_auto_t *fresh = describe(f);
-	json_t *row;
-	char *key = fresh == NULL ? NULL : json_dumps(fresh, JSON_COMPACT);
-	bool ok = key != NULL;
+	struct workload fresh = describe(&m->pool, f), *row;
+	CLEANUP(buf_free) struct buf key = {0};
+	json_t *place;
 
-	row = ok ? json_object_get(rows, key) : NULL;
-	if (ok && row == NULL) {
-		row = fresh;
-		ok = json_object_set_new(row, "pods", json_array()) == 0 &&
-		     json_object_set(rows, key, row) == 0 &&
-		     json_array_append(m->workloads, row) == 0;
+	if (!make_key(&key, &fresh, f))
+		return false;
+	if ((place = json_object_get(places, (const char *)key.p)) == NULL) {
+		place = json_integer((json_int_t)m->workloads.n);
+		if (json_object_set_new(places, (const char *)key.p, place) !=
+		    0)
+			return false;
+		KUBE_APPEND(&m->pool, m->workloads, fresh);
 	}
-	ok = ok && keep_earliest(row, "started", f[CREATED]) &&
-	     keep_earliest(row, "running", f[RUNNING]);
-	ok = ok && json_array_append_new(json_object_get(row, "pods"),
-		       json_string(f[POD_NAME])) == 0;
-	free(key);
-	return ok;
+	if (m->pool.failed)
+		return false;
+	row = &m->workloads.v[json_integer_value(place)];
+	row->started = earlier(row->started, f[CREATED]);
+	row->running = earlier(row->running, f[RUNNING]);
+	KUBE_APPEND(&m->pool, row->pods, f[POD_NAME]);
+	return !m->pool.failed;
 }
 
-static bool take_pods(struct mesh *m, char *text)
+/* JSON, in which they may be printed, takes only UTF-8. */
+static bool keep_fields(struct kube_pool *pool, const char *f[FIELDS])
 {
-	json_auto_t *rows = json_object();
+	for (size_t i = 0; i < FIELDS; i++) {
+		f[i] = f[i][0] == '\0' ? ""
+				       : json_string_value(kube_pool_hold(
+					     pool, json_string(f[i])));
+		if (f[i] == NULL)
+			return false;
+	}
+	return true;
+}
+
+bool mesh_take_pods(struct mesh *m, char *text)
+{
+	json_auto_t *places = json_object();
 	char *line;
-	bool ok = rows != NULL;
+	bool ok = places != NULL;
 
 	while (ok && (line = strsep(&text, "\n")) != NULL) {
 		const char *f[FIELDS];
@@ -227,7 +261,7 @@ static bool take_pods(struct mesh *m, char *text)
 		for (size_t i = 0; i < FIELDS; i++)
 			f[i] = line != NULL ? strsep(&line, "\t") : "";
 		if (f[CA][0] != '\0' || f[ZTUNNEL_CA][0] != '\0')
-			ok = add_pod(m, rows, f);
+			ok = keep_fields(&m->pool, f) && add_pod(m, places, f);
 	}
 	return ok;
 }
@@ -243,7 +277,7 @@ void mesh_read_pods(struct mesh *m)
 	char *text = made ? mesh_get_text(m, what, words) : NULL;
 	struct err e = {0};
 
-	m->has_pods = text != NULL && take_pods(m, text);
+	m->has_pods = text != NULL && mesh_take_pods(m, text);
 	if (!made || (text != NULL && !m->has_pods)) {
 		(void)!err_set(&e, E_INVAL,
 		    "kubectl printed text that is not UTF-8, or memory ran "

@@ -4,7 +4,15 @@
 #include <string.h>
 
 #include "cli/kube/mesh_parts.h"
-#include "cli/term/output.h"
+#include "cli/kube/shape.h"
+
+static bool is_own_cluster(const struct mesh *m, const char *name)
+{
+	KUBE_EACH(one, m->istiods)
+		if (strcmp(one->cluster, name) == 0)
+			return true;
+	return false;
+}
 
 /* Istio names a cluster by the key of its kubeconfig in a remote secret.
  * kubectl prints only the keys, so no credential reaches this process. */
@@ -21,65 +29,53 @@ static void read_remote_secrets(struct mesh *m)
 	m->has_remote_secrets = text != NULL;
 	/* istiod ignores a remote secret for its own cluster. */
 	while ((name = strsep(&rest, "\n")) != NULL)
-		if (name[0] != '\0' &&
-		    output_find(m->istiods, "cluster", name) == NULL)
-			json_array_append_new(
-			    m->remote_secrets, json_string(name));
+		if (name[0] != '\0' && !is_own_cluster(m, name))
+			KUBE_APPEND(&m->pool, m->remote_secrets,
+			    kube_pool_printf(&m->pool, "%s", name));
 	free(text);
 }
 
-static void set_text(json_t *o, const char *name, const char *text, size_t len)
-{
-	if (len > 0)
-		json_object_set_new(o, name, json_stringn(text, len));
-}
-
 /* In a remote, the Service istiod selects no pods: it leads to the primary. */
-static bool read_service(struct mesh *m, json_t *remote)
+static bool read_service(struct mesh *m)
 {
 	static const char *const words[] = {"services", "--output=json", NULL};
-	json_auto_t *list = mesh_get(m, "Istio's Services", words);
+	const json_t *list = mesh_get(m, "Istio's Services", words);
 	json_t *one;
 	bool found = false;
 	size_t i;
 
 	json_array_foreach(json_object_get(list, "items"), i, one)
 	{
-		const json_t *spec = json_object_get(one, "spec");
-		const char *name =
-		    output_string(json_object_get(one, "metadata"), "name");
-		const char *host = output_string(spec, "externalName");
+		const char *name = TEXT_AT(one, "metadata", "name");
 
 		/* The Service of a revision tag is an alias of another. */
-		if (strncmp(name, "istiod", 6) != 0 ||
-		    strncmp(name, "istiod-revision-tag-", 20) == 0 ||
-		    json_object_size(json_object_get(spec, "selector")) > 0)
-			continue;
-		found = true;
-		set_text(remote, "address", host, strlen(host));
+		found |= strncmp(name, "istiod", 6) == 0 &&
+			 strncmp(name, "istiod-revision-tag-", 20) != 0 &&
+			 json_object_size(AT(one, "spec", "selector")) == 0;
 	}
 	return found;
 }
 
 /* The injector's path names the cluster, as /inject/cluster/NAME/net/NETWORK or
  * as /inject/:ENV:cluster=NAME:ENV:net=NETWORK. */
-static void take_cluster(json_t *remote, const char *path)
+static void take_cluster(struct mesh *m, const char *path)
 {
 	const char *at = strstr(path, "/inject");
 	const char *name = at == NULL ? NULL : strstr(at, "/cluster/");
 
 	if (at != NULL && name == NULL)
 		name = strstr(at, ":cluster=");
-	if (name != NULL)
-		set_text(remote, "cluster", name + 9, strcspn(name + 9, "/:"));
+	if (name != NULL && strcspn(name + 9, "/:") > 0)
+		m->remote.cluster = kube_pool_printf(
+		    &m->pool, "%.*s", (int)strcspn(name + 9, "/:"), name + 9);
 }
 
 /* True if an injector is reached by a URL, as an external control plane is. */
-static bool read_injectors(struct mesh *m, json_t *remote)
+static bool read_injectors(struct mesh *m)
 {
 	static const char *const words[] = {"mutatingwebhookconfigurations",
 	    "--selector=app=sidecar-injector", "--output=json", NULL};
-	json_auto_t *list = mesh_get(m, "Istio's webhooks", words);
+	const json_t *list = mesh_get(m, "Istio's webhooks", words);
 	json_t *one;
 	bool found = false;
 	size_t i;
@@ -89,44 +85,35 @@ static bool read_injectors(struct mesh *m, json_t *remote)
 		const json_t *client = json_object_get(
 		    json_array_get(json_object_get(one, "webhooks"), 0),
 		    "clientConfig");
-		const char *url = output_string(client, "url");
+		const char *url = TEXT_AT(client, "url");
 
-		take_cluster(remote,
-		    output_string(json_object_get(client, "service"), "path"));
-		take_cluster(remote, url);
-		if (strncmp(url, "https://", 8) != 0)
-			continue;
-		found = true;
-		set_text(remote, "address", url + 8, strcspn(url + 8, "/"));
+		take_cluster(m, TEXT_AT(client, "service", "path"));
+		take_cluster(m, url);
+		found |= strncmp(url, "https://", 8) == 0;
 	}
 	return found;
 }
 
-static void read_primaries(struct mesh *m, json_t *remote)
+static void read_primaries(struct mesh *m)
 {
 	const char *const words[] = {
 	    "namespace", m->kubectl.ns, "--output=json", NULL};
-	json_auto_t *ns = mesh_get(m, "Istio's namespace", words);
-	const char *names = output_string(
-	    json_object_get(json_object_get(ns, "metadata"), "annotations"),
-	    "topology.istio.io/controlPlaneClusters");
+	const json_t *ns = mesh_get(m, "Istio's namespace", words);
 
-	set_text(remote, "primaries", names, strlen(names));
+	m->remote.primaries = TEXT_AT(ns, "metadata", "annotations",
+	    "topology.istio.io/controlPlaneClusters");
 }
 
 void mesh_read_topology(struct mesh *m)
 {
-	bool has_istiod = json_array_size(m->istiods) > 0;
-	json_auto_t *remote = json_pack(
-	    "{s:s, s:s, s:s}", "cluster", "", "address", "", "primaries", "");
-	bool is_remote = read_service(m, remote);
+	bool has_istiod = m->istiods.n > 0;
 
+	m->remote.cluster = m->remote.primaries = "";
+	m->is_remote = read_service(m);
 	if (has_istiod)
 		read_remote_secrets(m);
-	if (is_remote || !has_istiod)
-		is_remote = read_injectors(m, remote) || is_remote;
-	if (is_remote) {
-		read_primaries(m, remote);
-		m->remote = json_incref(remote);
-	}
+	if (m->is_remote || !has_istiod)
+		m->is_remote = read_injectors(m) || m->is_remote;
+	if (m->is_remote)
+		read_primaries(m);
 }

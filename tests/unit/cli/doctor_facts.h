@@ -7,6 +7,7 @@
 #include "cli/mesh/doctor/rules.h"
 #include "cli/term/output.h"
 #include "doctor_ca.h"
+#include "doctor_mesh.h"
 
 #define OURS "quorate.quorate-system.svc:8443"
 #define ISTIODS "istiod.istio-system.svc:15012"
@@ -41,6 +42,8 @@ static struct findings r;
 static struct ca_view view;
 static struct ca_cluster clusters[2];
 static struct ca_profile profile;
+/* The components in short, from which finds() makes those of f.mesh. */
+static json_t *istiods, *ztunnels, *workloads;
 static json_t *istiod, *pod;
 
 /* JSON in which ' stands for ". */
@@ -73,8 +76,7 @@ static inline json_t *add(json_t *list, const char *text)
 
 static inline json_t *add_pod(const char *members)
 {
-	return change(
-	    add(f.mesh.workloads, "{" PROXY ",'role':'sidecar'}"), members);
+	return change(add(workloads, "{" PROXY ",'role':'sidecar'}"), members);
 }
 
 static inline void put_map(json_t *maps, const char *ns, const struct buf *text)
@@ -116,14 +118,13 @@ void before_each(void)
 {
 	struct buf serving FREED = {0};
 
+	istiods = json_array();
+	ztunnels = json_array();
+	workloads = json_array();
 	doctor_ca_new(&ca);
 	make_view();
 	doctor_ca_server(&serving, &ca, 60, HOST);
 	f = (struct facts){.mesh = {.kubectl = {"ctx", "istio-system"},
-			       .istiods = json_array(),
-			       .ztunnels = json_array(),
-			       .workloads = json_array(),
-			       .unseen = json_array(),
 			       .has_pods = true,
 			       .has_ztunnels = true,
 			       .serving = true},
@@ -148,7 +149,7 @@ void before_each(void)
 	doctor_ca_crl(&f.crls, &ca, 600, 1);
 	add_namespace("istio-system", "{}");
 	add_namespace("shop", "{'istio-injection':'enabled'}");
-	istiod = add(f.mesh.istiods, ISTIOD);
+	istiod = add(istiods, ISTIOD);
 	pod = add_pod("{}");
 	findings_init(&r);
 }
@@ -158,6 +159,9 @@ void after_each(void)
 	findings_free(&r);
 	facts_free(&f);
 	doctor_ca_free(&ca);
+	json_decref(istiods);
+	json_decref(ztunnels);
+	json_decref(workloads);
 }
 
 /* The checks of all findings, in their order, with spaces between them. */
@@ -169,6 +173,7 @@ static inline void finds(const char *checks)
 
 	findings_free(&r);
 	findings_init(&r);
+	doctor_mesh_fill(&f.mesh, istiods, ztunnels, workloads);
 	MUST(rules_apply(&r, &f, &err));
 	json_array_foreach(r.findings, i, one)
 	{

@@ -4,7 +4,7 @@
 
 TEST(a_correct_mesh_has_no_findings)
 {
-	add(f.mesh.ztunnels, ZTUNNEL);
+	add(ztunnels, ZTUNNEL);
 	finds("");
 	row_is("istiod", "quorate yes");
 	row_is("ztunnel", "quorate yes");
@@ -48,7 +48,7 @@ TEST(a_sidecar_is_judged_by_its_own_settings)
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
-		json_array_clear(f.mesh.workloads);
+		json_array_clear(workloads);
 		add_pod(rows[i][0]);
 		finds(rows[i][1]);
 		row_is("namespace", rows[i][2]);
@@ -91,11 +91,11 @@ TEST(ztunnel_enforces_what_its_version_can)
 		"none no"},
 	};
 
-	json_array_clear(f.mesh.workloads);
+	json_array_clear(workloads);
 	add_namespace("shop", "{'istio.io/dataplane-mode':'ambient'}");
 	for (size_t i = 0; i < ROWS(rows); i++) {
-		json_array_clear(f.mesh.ztunnels);
-		change(add(f.mesh.ztunnels, ZTUNNEL), rows[i][0]);
+		json_array_clear(ztunnels);
+		change(add(ztunnels, ZTUNNEL), rows[i][0]);
 		finds(rows[i][1]);
 		row_is("ztunnel", rows[i][2]);
 		row_is("namespace", rows[i][2]);
@@ -108,7 +108,7 @@ TEST(a_crl_that_only_ztunnel_rejects_is_a_finding_for_ztunnel)
 	add_namespace("istio-system", "{}");
 	add_namespace("shop", "{}");
 	finds("");
-	add(f.mesh.ztunnels, ZTUNNEL);
+	add(ztunnels, ZTUNNEL);
 	finds("ztunnel-crl-format");
 	row_is("ztunnel", "quorate no");
 	row_is("namespace", "quorate yes");
@@ -120,7 +120,7 @@ TEST(a_crl_without_a_number_is_a_note_for_ztunnel)
 	add_namespace("istio-system", "{}");
 	add_namespace("shop", "{}");
 	finds("");
-	add(f.mesh.ztunnels, ZTUNNEL);
+	add(ztunnels, ZTUNNEL);
 	finds("ztunnel-crl-number");
 	row_is("ztunnel", "quorate yes");
 	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
@@ -147,10 +147,9 @@ TEST(a_suspension_is_a_finding_where_it_is_not_known_to_work)
 	row_is("namespace", "quorate partly");
 	node_says(json_pack("{s:[{s:i, s:s, s:[]}]}", "suspended", "node", 9,
 	    "cluster", "far", "issuers"));
-	add(f.mesh.ztunnels, ZTUNNEL);
+	add(ztunnels, ZTUNNEL);
 	finds("");
-	change(
-	    json_array_get(f.mesh.ztunnels, 0), "{'istio_version':'1.32.0'}");
+	change(json_array_get(ztunnels, 0), "{'istio_version':'1.32.0'}");
 	finds("suspension-untested");
 	row_is("ztunnel", "quorate unknown");
 	node_says(NULL);
@@ -169,7 +168,7 @@ TEST(a_node_that_cannot_be_restored_is_a_finding)
 
 TEST(a_ztunnel_pod_that_is_not_yet_replaced_counts)
 {
-	add(f.mesh.ztunnels, ZTUNNEL);
+	add(ztunnels, ZTUNNEL);
 	add_pod("{'role':'ztunnel','namespace':'istio-system',"
 		"'name':'DaemonSet/ztunnel','env':{}}");
 	finds("ztunnel-crl");
@@ -194,7 +193,7 @@ TEST(nothing_that_was_not_read_is_a_yes)
 	row_is("namespace", "quorate unknown");
 	f.view = &view;
 	f.mesh.has_pods = false;
-	json_array_clear(f.mesh.workloads);
+	json_array_clear(workloads);
 	finds("");
 	row_is("namespace", "quorate unknown");
 	json_object_del(istiod, "values");
@@ -274,7 +273,7 @@ TEST(a_delegated_istiod_must_leave_the_crls_alone)
 TEST(beside_istio_csr_the_config_maps_decide)
 {
 	change(istiod, "{'ca_address':'istio-csr.cert-manager.svc:443'}");
-	json_array_clear(f.mesh.workloads);
+	json_array_clear(workloads);
 	view.profiles_n = 0;
 	finds("istio-csr");
 	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
@@ -314,9 +313,10 @@ TEST(istiod_restarts_only_once_its_secret_is_filled)
 
 TEST(a_remote_cluster_needs_no_istiod_but_the_trust_domain)
 {
-	json_array_clear(f.mesh.istiods);
+	json_array_clear(istiods);
 	finds("no-istiod");
-	f.mesh.remote = parse("{'cluster':'east'}");
+	f.mesh.is_remote = true;
+	f.mesh.remote.cluster = "east";
 	f.remote_config =
 	    parse("[{'metadata':{'labels':{'istio.io/rev':'b'}},"
 		  "'data':{'mesh':'trustDomain: corp.example'}}]");

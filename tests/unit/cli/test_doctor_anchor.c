@@ -7,7 +7,7 @@ static size_t notes_for(enum ca_anchor anchor, bool ambient)
 {
 	const struct ca_view v = {.upstream = {.certs_n = 2, .anchor = anchor}};
 	struct facts f = {.view = &v,
-	    .mesh.ztunnels = ambient ? json_pack("[{}]") : json_array()};
+	    .mesh.ztunnels = {&(struct ztunnel){0}, ambient ? 1 : 0}};
 	struct findings r;
 	size_t notes;
 

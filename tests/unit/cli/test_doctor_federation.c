@@ -12,7 +12,7 @@ static json_t *federate(const char *namespaces)
 TEST(proxies_that_do_not_federate_are_no_problem)
 {
 	change(federate("{}"), "{'stale':true}");
-	add(f.mesh.ztunnels, ZTUNNEL);
+	add(ztunnels, ZTUNNEL);
 	finds("federation-roots federation-unused federation-ambient");
 	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
 }
@@ -77,8 +77,7 @@ TEST(a_primarys_policies_apply_to_the_pods_of_its_remotes)
 	f.policies = parse("[{'metadata':{'namespace':'far'},'spec':{'rules':"
 			   "[{'from':[{'source':{'namespaces':['a']}}]}]}}]");
 	finds("federation-unused");
-	json_decref(f.mesh.remote_secrets);
-	f.mesh.remote_secrets = parse("['west']");
+	KUBE_APPEND(&f.mesh.pool, f.mesh.remote_secrets, "west");
 	finds("federation-policy");
 }
 

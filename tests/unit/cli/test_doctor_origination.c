@@ -6,8 +6,8 @@
 /* Takes the list, which is NULL if it could not be read. */
 static size_t notes_for(json_t *rules)
 {
-	struct facts f = {
-	    .mesh.istiods = json_pack("[{}]"), .destination_rules = rules};
+	struct facts f = {.mesh.istiods = {&(struct istiod){0}, 1},
+	    .destination_rules = rules};
 	struct findings r;
 	size_t notes;
 

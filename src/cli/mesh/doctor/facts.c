@@ -288,8 +288,7 @@ static void read_namespaces(struct facts *f)
 		("--field-selector=metadata.name=" CRL_MAP),
 		(MAPS("ca-crl.pem"))),
 	    facts_parse_maps);
-	if (output_find(f->mesh.workloads, "root_map",
-		"ClusterTrustBundle/" ROOT_BUNDLE) != NULL)
+	if (mesh_mounts_roots(&f->mesh, "ClusterTrustBundle/" ROOT_BUNDLE))
 		f->root_bundle = read_as(f, "the ClusterTrustBundle",
 		    WORDS("clustertrustbundle", ROOT_BUNDLE,
 			"--output=jsonpath={.spec.trustBundle}"),
@@ -305,23 +304,23 @@ static void read_istio(struct facts *f)
 	    WORDS("envoyfilters.networking.istio.io", "--all-namespaces",
 		"--output=json"),
 	    parse_items);
-	if (json_array_size(f->mesh.istiods) > 0)
+	if (f->mesh.istiods.n > 0)
 		f->peer_authentications = read_as(f, NULL,
 		    WORDS("peerauthentications.security.istio.io",
 			"--all-namespaces", "--output=json"),
 		    parse_items);
-	if (json_array_size(f->mesh.istiods) > 0)
+	if (f->mesh.istiods.n > 0)
 		f->destination_rules = read_as(f, NULL,
 		    WORDS("destinationrules.networking.istio.io",
 			"--all-namespaces", "--output=json"),
 		    parse_items);
 	/* kubectl prints only the certificate, so the key stays there. */
-	if (json_array_size(f->mesh.istiods) > 0)
+	if (f->mesh.istiods.n > 0)
 		f->serving = read_as(f, "istiod-tls",
 		    WORDS("secret", "istiod-tls",
 			"--output=jsonpath={.metadata.name} {.data.tls\\.crt}"),
 		    parse_serving);
-	else if (f->mesh.remote != NULL)
+	else if (f->mesh.is_remote)
 		f->remote_config = read_as(f, "Istio's ConfigMaps",
 		    WORDS("configmaps", "--output=json"), parse_items);
 }
@@ -343,7 +342,7 @@ bool facts_may_federate(const struct facts *f, const char *ns)
 	if (ns == NULL ? json_object_size(f->federating) > 0
 		       : json_object_get(f->federating, ns) != NULL)
 		return true;
-	if (json_array_size(f->mesh.remote_secrets) == 0)
+	if (f->mesh.remote_secrets.n == 0)
 		return false;
 	json_array_foreach(f->envoy_filters, i, filter)
 	{
@@ -441,7 +440,7 @@ enum code facts_read(
 	read_namespaces(f);
 	read_federating(f);
 	f->now_s = clock_unix_ms() / 1000;
-	return E_OK;
+	return f->mesh.pool.failed ? err_nomem(e) : E_OK;
 }
 
 void facts_free(struct facts *f)

@@ -15,7 +15,7 @@ static void check_root_mount(struct exam *x, struct proxy *p)
 	    ENFORCED_UNKNOWN, false,
 	    "Remove trustBundleName from the values of Istio's charts, then "
 	    "restart the pods."};
-	const char *source = output_string(p->row, "root_map");
+	const char *source = p->pods->root_map;
 
 	if (strcmp(source, ROOT_MAP) == 0)
 		maps_check_roots(x, &p->s);
@@ -35,7 +35,7 @@ static void check_start(struct exam *x, struct proxy *p)
 {
 	static const struct check early = {"started-before-crls",
 	    SEVERITY_PROBLEM, ENFORCED_UNKNOWN, false, "Restart the pods."};
-	const char *running = output_string(p->row, "running");
+	const char *running = p->pods->running;
 	const char *created =
 	    output_string(json_object_get(x->f->crl_maps, p->s.ns), "created");
 
@@ -58,13 +58,13 @@ static void check_crl_mount(struct exam *x, struct proxy *p)
 	static const struct check frozen = {"crl-mount", SEVERITY_PROBLEM,
 	    ENFORCED_NO, false,
 	    "Mount the whole ConfigMap, as deploy/istio/gateway.yaml does."};
-	bool sidecar = row_has(p->row, "role", "sidecar");
+	bool sidecar = p->pods->role == PROXY_SIDECAR;
 
-	if (row_is(p->row, "crl_sub_path"))
+	if (p->pods->crl_sub_path)
 		findings_find(x->r, &p->s, &frozen,
 		    "Pods mount the CRLs with subPath, so the kubelet never "
 		    "updates them.");
-	else if (row_has(p->row, "crl_map", CRL_MAP))
+	else if (strcmp(p->pods->crl_map, CRL_MAP) == 0)
 		maps_check_crls(x, &p->s);
 	else if (sidecar || p->ztunnel)
 		proxy_fix(x, p,
@@ -74,7 +74,7 @@ static void check_crl_mount(struct exam *x, struct proxy *p)
 		    NULL);
 	else
 		gateway_lacks_crls(x, p);
-	if (sidecar && row_has(p->row, "crl_map", CRL_MAP))
+	if (sidecar && strcmp(p->pods->crl_map, CRL_MAP) == 0)
 		check_start(x, p);
 }
 
@@ -89,10 +89,10 @@ static bool is_envoy_or_ztunnel(struct exam *x, struct proxy *p)
 	    ENFORCED_UNKNOWN, false,
 	    "Revoke a test workload, and check that the proxy refuses it."};
 
-	if (row_has(p->row, "role", "agentgateway"))
+	if (p->pods->role == PROXY_AGENTGATEWAY)
 		findings_find(x->r, &p->s, &other,
 		    "It is not known whether agentgateway checks CRLs.");
-	else if (mesh_env_is_on(p->row, "DISABLE_ENVOY", false))
+	else if (p->pods->proxyless)
 		findings_find(x->r, &p->s, &proxyless,
 		    "Pods run without Envoy (proxyless gRPC), and Istio gives "
 		    "their applications no CRLs.");
@@ -120,46 +120,45 @@ static void check_running(struct exam *x, struct proxy *p)
 		check_crl_mount(x, p);
 	if (p->ztunnel)
 		maps_check_ztunnel(x, &p->s);
-	else if (!row_has(p->row, "role", "waypoint"))
+	else if (p->pods->role != PROXY_WAYPOINT)
 		sds_check(x, &p->s);
 }
 
 /* Sidecars count for their namespace, and ztunnels for their DaemonSet. */
-static struct subject subject_of(const json_t *row)
+static struct subject subject_of(const struct workload *row)
 {
 	struct subject s = {.kind = "gateway",
-	    .ns = output_string(row, "namespace"),
-	    .name = output_string(row, "name"),
-	    .ca_address = output_string(row, "ca_address"),
-	    .version = output_string(row, "istio_version")};
+	    .ns = row->ns,
+	    .name = row->name,
+	    .ca_address = row->ca_address,
+	    .version = row->istio_version};
 
-	if (row_has(row, "role", "sidecar")) {
+	if (row->role == PROXY_SIDECAR) {
 		s.kind = "namespace";
 		s.name = "";
-	} else if (row_has(row, "role", "ztunnel")) {
+	} else if (row->role == PROXY_ZTUNNEL) {
 		s.kind = "ztunnel";
 		s.name += strcspn(s.name, "/") + (strchr(s.name, '/') != NULL);
-	} else if (row_has(row, "role", "waypoint")) {
+	} else if (row->role == PROXY_WAYPOINT) {
 		s.kind = "waypoint";
 	}
 	return s;
 }
 
-static void check_pods(struct exam *x, const json_t *row)
+static void check_pods(struct exam *x, const struct workload *row)
 {
 	struct proxy p = {.s = subject_of(row),
 	    .origin = OF_PODS,
-	    .row = row,
-	    .ztunnel = row_has(row, "role", "ztunnel"),
-	    .version = proxy_version(x, row),
-	    .trust_domain = mesh_env(row, "TRUST_DOMAIN"),
-	    .cluster = output_string(row, "cluster"),
-	    .cert_provider = mesh_env(row, "PILOT_CERT_PROVIDER"),
-	    .audience = output_string(row, "audience")};
+	    .pods = row,
+	    .ztunnel = row->role == PROXY_ZTUNNEL,
+	    .version = proxy_version(x, row->istio_version),
+	    .trust_domain = row->trust_domain,
+	    .cluster = row->cluster,
+	    .cert_provider = row->cert_provider,
+	    .audience = row->audience};
 
-	p.crl_disabled =
-	    p.ztunnel ? strcmp(mesh_env(row, "CRL_PATH"), CRL_FILE) != 0
-		      : !mesh_env_is_on(row, "PILOT_ENABLE_CA_CRL", true);
+	p.crl_disabled = p.ztunnel ? strcmp(row->crl_path, CRL_FILE) != 0
+				   : row->crl_disabled;
 	if (proxy_check_source(x, &p))
 		check_running(x, &p);
 	findings_add(x->r, &p.s);
@@ -167,39 +166,40 @@ static void check_pods(struct exam *x, const json_t *row)
 
 /* ---- ztunnel ---- */
 
-static void check_ztunnel_template(struct exam *x, struct proxy *p)
+static void check_ztunnel_template(
+    struct exam *x, struct proxy *p, const struct ztunnel *ztunnel)
 {
 	if (strcmp(p->s.certificates, "delegated") != 0 &&
 	    strcmp(p->s.certificates, "istio-csr") != 0) {
-		cluster_check_agent(x, &p->s, output_string(p->row, "account"));
+		cluster_check_agent(x, &p->s, ztunnel->account);
 		cluster_check_namespace(x, &p->s, p->cluster);
 	}
 	proxy_check_settings(x, p);
-	if (!mesh_env_is_on(p->row, "ENABLE_CLUSTER_TRUST_BUNDLE_API", false))
+	if (!ztunnel->uses_bundle)
 		maps_check_roots(x, &p->s);
 	maps_check_crls(x, &p->s);
 	maps_check_ztunnel(x, &p->s);
 }
 
-static void check_ztunnel(struct exam *x, const json_t *row)
+static void check_ztunnel(struct exam *x, const struct ztunnel *row)
 {
 	struct proxy p = {.origin = OF_ZTUNNEL,
-	    .row = row,
+	    .chart = &row->chart,
 	    .s = {.kind = "ztunnel",
-		.ns = output_string(row, "namespace"),
-		.name = output_string(row, "name"),
-		.ca_address = output_string(row, "ca_address"),
-		.version = output_string(row, "istio_version")},
+		.ns = row->ns,
+		.name = row->name,
+		.ca_address = row->ca_address,
+		.version = row->istio_version},
 	    .ztunnel = true,
-	    .version = proxy_version(x, row),
+	    .version = proxy_version(x, row->istio_version),
 	    .trust_domain = "",
-	    .cluster = output_string(row, "cluster"),
+	    .cluster = row->cluster,
 	    .cert_provider = "",
 	    .audience = "",
-	    .crl_disabled = strcmp(mesh_env(row, "CRL_PATH"), CRL_FILE) != 0};
+	    .crl_disabled = strcmp(row->crl_path, CRL_FILE) != 0};
 
 	if (proxy_check_source(x, &p))
-		check_ztunnel_template(x, &p);
+		check_ztunnel_template(x, &p, row);
 	if (!x->m->has_pods)
 		subject_limit(&p.s, ENFORCED_UNKNOWN);
 	findings_add(x->r, &p.s);
@@ -210,10 +210,9 @@ static void check_ztunnel(struct exam *x, const json_t *row)
 /* Istio's name for this cluster. */
 static const char *cluster_id(const struct exam *x)
 {
-	return output_string(x->m->remote != NULL
-				 ? x->m->remote
-				 : json_array_get(x->m->istiods, 0),
-	    "cluster");
+	if (x->m->is_remote)
+		return x->m->remote.cluster;
+	return x->m->istiods.n > 0 ? x->m->istiods.v[0].cluster : "";
 }
 
 static void check_ambient(struct exam *x, const char *ns)
@@ -242,13 +241,13 @@ static void check_ambient(struct exam *x, const char *ns)
  * tag, which could stand for any revision. */
 static void check_injected(struct exam *x, const char *ns, const char *revision)
 {
-	const json_t *istiod = output_find(x->m->istiods, "revision", revision);
+	const struct istiod *istiod = mesh_istiod_of(x->m, revision);
 	struct subject s = {.kind = "namespace",
 	    .ns = ns,
 	    .name = "",
 	    .certificates = "unknown"};
-	bool known = findings_inherit(x->r, &s, "istiod",
-	    istiod != NULL ? output_string(istiod, "name") : NULL);
+	bool known = findings_inherit(
+	    x->r, &s, "istiod", istiod != NULL ? istiod->name : NULL);
 
 	if (!known || !x->m->has_pods)
 		subject_limit(&s, ENFORCED_UNKNOWN);
@@ -303,13 +302,9 @@ static void report_unseen(struct exam *x)
 	    ENFORCED_YES, false,
 	    "Each machine needs quorate as CA_ADDR, and the current CRLs "
 	    "in " CRL_FILE "."};
-	const json_t *text;
-	size_t i;
 
-	json_array_foreach(x->m->unseen, i, text)
-	{
-		findings_find(
-		    x->r, NULL, &unread, "%s", json_string_value(text));
+	KUBE_EACH(text, x->m->unseen) {
+		findings_find(x->r, NULL, &unread, "%s", *text);
 	}
 	if (x->m->machines > 0)
 		findings_find(x->r, NULL, &machines,
@@ -321,8 +316,6 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 {
 	struct exam x = {.f = f, .m = &f->mesh, .r = r};
 	json_auto_t *with_sidecars = json_object();
-	const json_t *row;
-	size_t i;
 
 	if (f->view != NULL) {
 		x.roots = buf_span(&f->roots);
@@ -332,16 +325,14 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	cluster_check_node(&x);
 	refused_check(&x);
 	istiod_check_all(&x);
-	json_array_foreach(f->mesh.ztunnels, i, row)
-	{
+	KUBE_EACH(row, f->mesh.ztunnels) {
 		check_ztunnel(&x, row);
 	}
-	json_array_foreach(f->mesh.workloads, i, row)
-	{
+	KUBE_EACH(row, f->mesh.workloads) {
 		check_pods(&x, row);
-		if (row_has(row, "role", "sidecar") &&
-		    json_object_set_new(with_sidecars,
-			output_string(row, "namespace"), json_true()) != 0)
+		if (row->role == PROXY_SIDECAR &&
+		    json_object_set_new(with_sidecars, row->ns, json_true()) !=
+			0)
 			r->failed = true;
 	}
 	check_namespaces(&x, with_sidecars);

@@ -11,7 +11,7 @@ void corporate_anchor_check(struct exam *x)
 	    "--anchor own."};
 
 	if (x->f->view != NULL && ca_upstream_anchors(&x->f->view->upstream) &&
-	    json_array_size(x->m->ztunnels) > 0)
+	    x->m->ztunnels.n > 0)
 		findings_find(x->r, NULL, &open,
 		    "Workloads trust the corporate root, so ztunnel accepts a "
 		    "SPIFFE ID of this trust domain from every CA under that "

@@ -15,7 +15,7 @@ static void describe_address(struct exam *x)
 {
 	const struct facts *f = x->f;
 	const struct ca_cluster *c = cluster_of(
-	    x, output_string(json_array_get(x->m->istiods, 0), "cluster"));
+	    x, x->m->istiods.n > 0 ? x->m->istiods.v[0].cluster : "");
 
 	snprintf(x->address, sizeof(x->address), "%s.%s.svc:%u",
 	    f->node.release, f->node.kubectl.ns,
@@ -232,7 +232,7 @@ void cluster_check_deny_rules(struct exam *x)
 	bool on = false;
 
 	if (!x->f->has_chart || c->kubernetes_protocols_only ||
-	    json_array_size(x->m->istiods) == 0)
+	    x->m->istiods.n == 0)
 		return;
 	for (size_t i = 0; i < c->kubernetes_deny_policies.n; i++) {
 		struct deny_place at;

@@ -55,7 +55,7 @@ static void check_domain(struct exam *x, const json_t *domain)
 
 /* ---- Aliases ---- */
 
-void federation_check_aliases(struct exam *x, const json_t *config)
+void federation_check_aliases(struct exam *x, const struct mesh_config *config)
 {
 	static const struct check foreign = {"federation-alias",
 	    SEVERITY_PROBLEM, ENFORCED_YES, false,
@@ -63,14 +63,13 @@ void federation_check_aliases(struct exam *x, const json_t *config)
 	static const struct check own = {"federation-alias", SEVERITY_NOTE,
 	    ENFORCED_YES, false,
 	    "Restart any workload that still has such a certificate."};
-	const json_t *all = json_object_get(config, "trustDomainAliases");
 
 	if (!facts_may_federate(x->f, NULL))
 		return;
-	for (size_t i = 0; i < json_array_size(all); i++) {
-		const char *alias = json_string_value(json_array_get(all, i));
+	for (size_t i = 0; i < config->aliases.n; i++) {
+		const char *alias = config->aliases.v[i];
 
-		if (alias == NULL || strcmp(alias, x->trust_domain) == 0)
+		if (strcmp(alias, x->trust_domain) == 0)
 			continue;
 		if (output_find(x->f->domains, "trust_domain", alias) != NULL)
 			findings_find(x->r, NULL, &foreign,
@@ -236,7 +235,7 @@ void federation_check(struct exam *x)
 		findings_find(x->r, NULL, &unused,
 		    "No proxy of this cluster trusts the federated trust "
 		    "domains.");
-	if (json_array_size(x->m->ztunnels) > 0)
+	if (x->m->ztunnels.n > 0)
 		findings_find(x->r, NULL, &ambient,
 		    "Ambient mode cannot federate: ztunnel and waypoints "
 		    "refuse the identities of federated trust domains.");

@@ -133,13 +133,22 @@ static const json_t *first_of(
 	return first;
 }
 
+static const struct istiod *istiod_of_release(
+    const struct exam *x, const char *release)
+{
+	KUBE_EACH(one, x->m->istiods)
+		if (strcmp(one->chart.release, release) == 0)
+			return one;
+	return NULL;
+}
+
 /* istiod's chart makes such a ConfigMap from its value gatewayClasses. */
 static void merge_command(
     struct buf *b, const struct exam *x, const json_t *map, json_t *overlay)
 {
 	const char *release =
 	    marked(map, "annotations", "meta.helm.sh/release-name");
-	const json_t *istiod = output_find(x->m->istiods, "release", release);
+	const struct istiod *istiod = istiod_of_release(x, release);
 	char *text;
 
 	if (release[0] != '\0' && istiod != NULL) {
@@ -147,9 +156,8 @@ static void merge_command(
 		    "helm upgrade %q istio/istiod --version %q --kube-context "
 		    "%q --namespace %q --reuse-values --set-json "
 		    "gatewayClasses.%q",
-		    release, output_string(istiod, "version"),
-		    x->m->kubectl.context, x->m->kubectl.ns,
-		    marked(map, "labels", CLASS_LABEL));
+		    release, istiod->chart.version, x->m->kubectl.context,
+		    x->m->kubectl.ns, marked(map, "labels", CLASS_LABEL));
 		add_json(b, ".deployment=", json_incref(overlay));
 		return;
 	}
@@ -267,18 +275,18 @@ static void check_managed(struct exam *x, struct proxy *p)
 	    "Wait for the rollout. If there is none, check the class's "
 	    "defaults and the ConfigMap in the Gateway's parametersRef "
 	    "against " OUR_DEFAULTS "."};
-	const char *class = output_string(p->row, "gateway_class");
+	const char *class = p->pods->gateway_class;
 	const json_t *theirs;
 
 	/* Older versions of Istio do not label pods with their class. */
 	if (class[0] == '\0')
-		class = row_has(p->row, "role", "waypoint") ? "istio-waypoint"
-							    : "istio";
+		class = p->pods->role == PROXY_WAYPOINT ? "istio-waypoint"
+							: "istio";
 	theirs = first_of(x, class, false);
 	if (theirs != NULL && check_theirs(x, &p->s, class, theirs))
 		return;
 	if (theirs == NULL && first_of(x, class, true) == NULL &&
-	    x->f->class_defaults != NULL && x->m->remote == NULL)
+	    x->f->class_defaults != NULL && !x->m->is_remote)
 		report_no_defaults(x, p, class);
 	else
 		proxy_fix(x, p,
@@ -297,7 +305,7 @@ void gateway_lacks_crls(struct exam *x, struct proxy *p)
 	json_t *overlay, *finding;
 	struct buf b = {0};
 
-	if (row_is(p->row, "managed")) {
+	if (p->pods->managed) {
 		check_managed(x, p);
 		return;
 	}

@@ -3,25 +3,14 @@
 #include <string.h>
 
 #include "ca/model/istiod_names.h"
-#include "cli/mesh/doctor/discovery.h"
 #include "cli/mesh/doctor/rules_parts.h"
-#include "cli/kube/yaml_json.h"
-
-static const json_t *below(const json_t *o, const char *a, const char *b)
-{
-	return json_object_get(json_object_get(o, a), b);
-}
 
 /* ---- Its own CA ---- */
 
 static bool all_pods_have_moved(const struct exam *x)
 {
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(x->m->workloads, i, row)
-	{
-		if (!address_is_ours(x, output_string(row, "ca_address")))
+	KUBE_EACH(row, x->m->workloads) {
+		if (!address_is_ours(x, row->ca_address))
 			return false;
 	}
 	return x->m->has_pods;
@@ -41,14 +30,14 @@ static void check_own_ca(struct exam *x, struct proxy *p, bool delegated)
 	    "istiod's own CA is on. It issues certificates that quorate cannot "
 	    "revoke, and overwrites the roots and CRLs in every namespace.";
 
-	if (!row_is(p->row, "ca"))
+	if (!p->istiod->ca)
 		return;
 	if (!delegated && x->m->serving && all_pods_have_moved(x))
 		proxy_fix(x, p, findings_find(x->r, &p->s, &turn_off, text),
 		    "pilot.env.ENABLE_CA_SERVER=false");
 	else if (!delegated)
 		cluster_plan_fix(x, findings_find(x->r, &p->s, &migrate, text));
-	else if (mesh_env_is_on(p->row, "PILOT_ENABLE_CA_CRL", true))
+	else if (p->istiod->writes_crls)
 		proxy_fix(x, p,
 		    findings_find(x->r, &p->s, &empties,
 			"istiod keeps emptying the ConfigMap " CRL_MAP
@@ -96,12 +85,11 @@ static void add_list(struct buf *b, const char *option, const struct span *had,
 }
 
 /* The names by which proxies and API servers reach a revision. */
-static json_t *hosts_of(const json_t *istiod)
+static json_t *hosts_of(const struct istiod *istiod)
 {
 	json_t *hosts = json_pack(
-	    "[o]", json_sprintf("%s.%s.svc", output_string(istiod, "name"),
-		       output_string(istiod, "namespace")));
-	const char *custom = mesh_env(istiod, "ISTIOD_CUSTOM_HOST");
+	    "[o]", json_sprintf("%s.%s.svc", istiod->name, istiod->ns));
+	const char *custom = istiod->custom_hosts;
 
 	while (*custom != '\0') {
 		size_t len = strcspn(custom, ",");
@@ -121,17 +109,13 @@ static void fix_profile(struct exam *x, json_t *finding,
 {
 	static const struct ca_profile none;
 	json_auto_t *accounts = json_array(), *hosts = json_array();
-	json_t *istiod;
 	struct buf b = {0};
-	size_t i;
 
-	json_array_foreach(x->m->istiods, i, istiod)
-	{
+	KUBE_EACH(istiod, x->m->istiods) {
 		json_auto_t *own = hosts_of(istiod);
 
 		json_array_append_new(accounts,
-		    json_sprintf("%s/%s", output_string(istiod, "namespace"),
-			output_string(istiod, "account")));
+		    json_sprintf("%s/%s", istiod->ns, istiod->account));
 		json_array_extend(hosts, own);
 	}
 	if (profile == NULL)
@@ -235,7 +219,7 @@ static void check_secret(struct exam *x, struct proxy *p, const char *host)
 
 static void check_serving(struct exam *x, struct proxy *p)
 {
-	json_auto_t *hosts = hosts_of(p->row);
+	json_auto_t *hosts = hosts_of(p->istiod);
 	json_t *host;
 	size_t i;
 
@@ -251,51 +235,49 @@ static void check_serving(struct exam *x, struct proxy *p)
 
 /* ---- Revisions ---- */
 
-static const char *trust_domain_of(const json_t *config)
+static const char *trust_domain_of(const struct mesh_config *config)
 {
-	const char *name = output_string(config, "trustDomain");
+	const char *name = config->trust_domain;
 
 	return name[0] != '\0' ? name : "cluster.local";
 }
 
 /* New pods get the image with the tag in the values, whatever istiod runs. */
-static unsigned version_of(const struct exam *x, const json_t *istiod)
+static unsigned version_of(const struct exam *x, const struct istiod *istiod)
 {
-	json_auto_t *tag = json_pack("{s:O?}", "istio_version",
-	    below(json_object_get(istiod, "values"), "global", "tag"));
-	unsigned own = proxy_version(x, istiod), pods = proxy_version(x, tag);
+	unsigned own = proxy_version(x, istiod->istio_version);
+	unsigned pods = proxy_version(x, istiod->injector.tag);
 
 	return pods != 0 && pods < own ? pods : own;
 }
 
-static void note_root_namespace(struct exam *x, const json_t *config)
+static void note_root_namespace(
+    struct exam *x, const struct mesh_config *config)
 {
-	const char *root = output_string(config, "rootNamespace");
+	const char *root = config->root_namespace;
 	const json_t *labels = json_object_get(
 	    x->f->namespaces, root[0] != '\0' ? root : x->m->kubectl.ns);
 
 	if (root[0] != '\0')
 		snprintf(
 		    x->root_namespace, sizeof(x->root_namespace), "%s", root);
-	x->root_unseen |= labels != NULL && !discovery_selects(config, labels);
+	x->root_unseen |=
+	    labels != NULL && !mesh_config_selects(config, labels);
 }
 
-static void check_settings(
-    struct exam *x, struct proxy *p, const json_t *config)
+static void check_settings(struct exam *x, struct proxy *p)
 {
-	const json_t *global = below(p->row, "values", "global");
-	json_auto_t *proxy = json_pack(
-	    "{s:O?}", "env", below(config, "defaultConfig", "proxyMetadata"));
+	const struct mesh_config *config = &p->istiod->config;
 	bool delegated, by_csr;
 
 	note_root_namespace(x, config);
 	federation_check_aliases(x, config);
-	p->version = version_of(x, p->row);
+	p->version = version_of(x, p->istiod);
 	p->trust_domain = trust_domain_of(config);
-	p->cluster = output_string(p->row, "cluster");
-	p->cert_provider = output_string(global, "pilotCertProvider");
-	p->audience = output_string(below(global, "sds", "token"), "aud");
-	p->crl_disabled = !mesh_env_is_on(proxy, "PILOT_ENABLE_CA_CRL", true);
+	p->cluster = p->istiod->cluster;
+	p->cert_provider = p->istiod->injector.cert_provider;
+	p->audience = p->istiod->injector.audience;
+	p->crl_disabled = config->crl_disabled;
 	if (!proxy_check_source(x, p))
 		return;
 	delegated = strcmp(p->s.certificates, "delegated") == 0;
@@ -303,30 +285,29 @@ static void check_settings(
 	proxy_check_settings(x, p);
 	check_own_ca(x, p, delegated);
 	/* Those two make istiod's certificate themselves. */
-	if (row_is(p->row, "ca") || by_csr)
+	if (p->istiod->ca || by_csr)
 		return;
 	cluster_check_namespace(x, &p->s, p->cluster);
 	check_serving(x, p);
 }
 
-static void check_revision(struct exam *x, const json_t *istiod)
+static void check_revision(struct exam *x, const struct istiod *istiod)
 {
 	static const struct check unreadable = {"unread", SEVERITY_UNKNOWN,
 	    ENFORCED_UNKNOWN, false,
 	    "Check that they exist, are valid, and that you may read them."};
-	json_auto_t *config =
-	    yaml_json(span_str(output_string(istiod, "mesh")));
 	struct proxy p = {.origin = OF_ISTIOD,
-	    .row = istiod,
+	    .istiod = istiod,
+	    .chart = &istiod->chart,
 	    .s = {.kind = "istiod",
-		.ns = output_string(istiod, "namespace"),
-		.name = output_string(istiod, "name"),
+		.ns = istiod->ns,
+		.name = istiod->name,
 		.certificates = "unknown",
-		.ca_address = output_string(istiod, "ca_address"),
-		.version = output_string(istiod, "istio_version")}};
+		.ca_address = istiod->ca_address,
+		.version = istiod->istio_version}};
 
-	if (json_is_object(config) && json_object_get(istiod, "values") != NULL)
-		check_settings(x, &p, config);
+	if (istiod->config.state == MESH_CONFIG_READ && istiod->injector.read)
+		check_settings(x, &p);
 	else
 		findings_find(x->r, &p.s, &unreadable,
 		    "The ConfigMaps with istiod's mesh configuration and "
@@ -344,9 +325,11 @@ static void check_remote_config(struct exam *x, const char *text)
 	    "Upgrade this cluster's istiod chart with configMap=true and "
 	    "quorate's trust domain as meshConfig.trustDomain. Then restart "
 	    "the primary's istiod."};
-	json_auto_t *config = yaml_json(span_str(text));
+	CLEANUP(kube_pool_free) struct kube_pool pool = {0};
+	const struct mesh_config read = mesh_config_read(&pool, text),
+				 *config = &read;
 
-	if (config != NULL && x->trust_domain[0] != '\0' &&
+	if (mesh_config_is_known(config) && x->trust_domain[0] != '\0' &&
 	    strcmp(trust_domain_of(config), x->trust_domain) != 0)
 		findings_find(x->r, NULL, &wrong,
 		    "The primary's istiod takes %s for this cluster's trust "
@@ -397,16 +380,13 @@ void istiod_check_all(struct exam *x)
 	    ENFORCED_YES, false,
 	    "Install Istio (docs/tutorials/istio.md), or name its namespace "
 	    "with --istio-namespace."};
-	const json_t *istiod;
-	size_t i;
 
-	json_array_foreach(x->m->istiods, i, istiod)
-	{
+	KUBE_EACH(istiod, x->m->istiods) {
 		check_revision(x, istiod);
 	}
-	if (x->m->remote != NULL)
+	if (x->m->is_remote)
 		check_remote(x);
-	else if (i == 0)
+	else if (x->m->istiods.n == 0)
 		findings_find(x->r, NULL, &none,
 		    "No istiod was found in namespace %s, nor a link to one in "
 		    "another cluster.",

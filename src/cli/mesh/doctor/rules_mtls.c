@@ -70,7 +70,7 @@ void mtls_check(struct exam *x)
 	const json_t *policy, *base = mesh_default(x);
 	size_t i;
 
-	if (json_array_size(x->m->istiods) == 0)
+	if (x->m->istiods.n == 0)
 		return;
 	if (x->f->peer_authentications == NULL)
 		findings_find(x->r, NULL, &unread,

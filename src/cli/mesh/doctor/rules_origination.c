@@ -47,8 +47,7 @@ void origination_check(struct exam *x)
 	const json_t *rule;
 	size_t i;
 
-	if (json_array_size(x->m->istiods) > 0 &&
-	    x->f->destination_rules == NULL)
+	if (x->m->istiods.n > 0 && x->f->destination_rules == NULL)
 		findings_find(x->r, NULL, &breaks,
 		    "DestinationRules could not be read. Those that verify an "
 		    "outside server with a CA file fail once proxies have "

@@ -42,7 +42,9 @@ enum origin {
 struct proxy {
 	struct subject s;
 	enum origin origin;
-	const json_t *row; /* of the mesh */
+	const struct istiod *istiod;    /* only OF_ISTIOD */
+	const struct mesh_chart *chart; /* NULL for OF_PODS */
+	const struct workload *pods;    /* only OF_PODS */
 	bool ztunnel;
 	unsigned version; /* 0: not known */
 	const char *trust_domain, *cluster, *cert_provider, *audience;
@@ -84,8 +86,8 @@ void proxy_check_settings(struct exam *x, struct proxy *p);
  * running pods, restarts them.  values NULL: there is no such value. */
 void proxy_fix(
     struct exam *x, const struct proxy *p, json_t *finding, const char *values);
-/* That of the row, or else the assumed one; 0: not known. */
-unsigned proxy_version(const struct exam *x, const json_t *row);
+/* That version, or else the assumed one; 0: not known. */
+unsigned proxy_version(const struct exam *x, const char *text);
 bool address_is_ours(const struct exam *x, const char *address);
 
 /* ---- rules_cluster.c: quorate's own settings for this cluster ---- */
@@ -145,6 +147,6 @@ void mtls_check(struct exam *x); /* after istiod_check_all */
 /* ---- rules_federation.c ---- */
 
 void federation_check(struct exam *x); /* after istiod_check_all */
-void federation_check_aliases(struct exam *x, const json_t *config);
+void federation_check_aliases(struct exam *x, const struct mesh_config *config);
 
 #endif

@@ -14,15 +14,15 @@
 
 static void restart(struct buf *b, const struct exam *x, const struct proxy *p)
 {
-	const char *obstacle = mesh_restart_obstacle(p->row);
-	const char *name = output_string(p->row, "name");
+	const char *obstacle = mesh_restart_obstacle(p->pods);
+	const char *name = p->pods->name;
 
 	/* A change of their template replaces these pods. */
-	if (obstacle == NULL && (p->ztunnel || row_is(p->row, "managed"))) {
+	if (obstacle == NULL && (p->ztunnel || p->pods->managed)) {
 		mesh_kubectl_command(b, x->m, p->s.ns);
 		mesh_command(b, "rollout status %q", name);
 	} else if (obstacle == NULL) {
-		mesh_restart_command(b, x->m, p->row);
+		mesh_restart_command(b, x->m, p->pods);
 	} else {
 		mesh_command(b, "# %q in %q: %s", name, p->s.ns, obstacle);
 	}
@@ -34,16 +34,16 @@ void proxy_fix(
 	struct buf b = {0};
 
 	if (p->origin != OF_PODS && values != NULL &&
-	    !mesh_is_from_helm(p->row)) {
+	    !mesh_is_from_helm(p->chart)) {
 		mesh_command(&b, "# " MESH_ISTIOCTL_FORGETS);
 		findings_command(x->r, finding, &b);
 	}
 	if (p->origin == OF_PODS)
 		restart(&b, x, p);
 	else if (values != NULL && p->origin == OF_ZTUNNEL)
-		mesh_ztunnel_command(&b, x->m, p->row, values);
+		mesh_ztunnel_command(&b, x->m, p->chart, values);
 	else if (values != NULL)
-		mesh_istiod_command(&b, x->m, p->row, values);
+		mesh_istiod_command(&b, x->m, p->chart, values);
 	findings_command(x->r, finding, &b);
 }
 
@@ -112,14 +112,15 @@ static bool has_delegated_ca(const struct exam *x, const char *id)
 /* In a remote cluster it cannot be seen, and is assumed. */
 static bool istiod_signs(const struct exam *x, const struct proxy *p)
 {
-	const json_t *istiod = p->origin == OF_ISTIOD
-				   ? p->row
-				   : output_find(x->m->istiods, "revision",
-					 output_string(p->row, "revision"));
+	const struct istiod *istiod = p->istiod;
 
 	if (istiod == NULL)
-		istiod = json_array_get(x->m->istiods, 0);
-	return istiod == NULL || row_is(istiod, "ca");
+		istiod = mesh_istiod_of(x->m, p->origin == OF_PODS
+						  ? p->pods->revision
+						  : p->chart->revision);
+	if (istiod == NULL && x->m->istiods.n > 0)
+		istiod = &x->m->istiods.v[0];
+	return istiod == NULL || istiod->ca;
 }
 
 static void fix_address(struct exam *x, const struct proxy *p, json_t *finding)
@@ -208,14 +209,15 @@ bool proxy_check_source(struct exam *x, struct proxy *p)
 	static const struct check foreign = {"other-ca", SEVERITY_PROBLEM,
 	    ENFORCED_NO, false,
 	    "Remove that volume from the pods, so that they use quorate."};
-	const char *signer = output_string(p->row, "pod_signer");
+	bool of_pods = p->origin == OF_PODS;
 
 	p->s.certificates = "quorate";
-	if (strstr(signer, "quorate.io/workload") != NULL) {
+	if (of_pods &&
+	    strstr(p->pods->pod_signer, "quorate.io/workload") != NULL) {
 		p->s.certificates = "kubelet";
 		return true;
 	}
-	if (row_is(p->row, "socket")) {
+	if (of_pods && p->pods->socket) {
 		p->s.certificates = "other";
 		findings_find(x->r, &p->s, &foreign,
 		    "Certificates and roots come from another SDS server, such "
@@ -236,9 +238,9 @@ bool proxy_check_source(struct exam *x, struct proxy *p)
 
 /* ---- Versions ---- */
 
-unsigned proxy_version(const struct exam *x, const json_t *row)
+unsigned proxy_version(const struct exam *x, const char *text)
 {
-	unsigned v = mesh_version(row);
+	unsigned v = mesh_version_of(text);
 
 	return v != 0 ? v : x->f->assumed_version;
 }

@@ -4,18 +4,12 @@
 #include "cli/mesh/doctor/rules_parts.h"
 #include "verdict/health.h"
 
-static bool runs_pod(const json_t *workload, const json_t *stranded)
+static bool runs_pod(const struct workload *workload, const json_t *stranded)
 {
-	const json_t *name;
-	size_t i;
+	const char *pod = json_string_value(json_object_get(stranded, "pod"));
 
-	json_array_foreach(json_object_get(workload, "pods"), i, name)
-	{
-		if (json_equal(name, json_object_get(stranded, "pod")))
-			return row_has(workload, "namespace",
-			    output_string(stranded, "namespace"));
-	}
-	return false;
+	return pod != NULL && kube_texts_have(workload->pods, pod) &&
+	       row_has(stranded, "namespace", workload->ns);
 }
 
 /* A pod of another cluster may have the same name. */
@@ -25,12 +19,12 @@ static bool is_here(const struct exam *x, const json_t *stranded)
 	       row_has(stranded, "cluster", x->f->node.config.cluster);
 }
 
-static void check_workload(struct exam *x, const json_t *workload)
+static void check_workload(struct exam *x, const struct workload *workload)
 {
 	static const struct check revoked = {"revoked-issuer", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false, "Restart the pods."};
-	const char *ns = output_string(workload, "namespace");
-	const char *name = output_string(workload, "name");
+	const char *ns = workload->ns;
+	const char *name = workload->name;
 	const char *obstacle = mesh_restart_obstacle(workload);
 	const json_t *row;
 	size_t i, n = 0;
@@ -83,7 +77,8 @@ void refused_check(struct exam *x)
 	const json_t *row;
 	size_t i;
 
-	json_array_foreach(x->m->workloads, i, row) check_workload(x, row);
+	KUBE_EACH(workload, x->m->workloads)
+		check_workload(x, workload);
 	json_array_foreach(x->f->unrenewed, i, row) check_unrenewed(x, row);
 	json_array_foreach(x->f->held_rules, i, row)
 	{

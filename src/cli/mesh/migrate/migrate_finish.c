@@ -23,23 +23,17 @@ static void add_host(json_t *hosts, const char *text, size_t len)
 static json_t *list_hosts(const struct plan *p)
 {
 	json_t *hosts = json_array();
-	const json_t *one;
 	char host[400];
-	size_t i;
 
 	snprintf(host, sizeof(host), "istiod.%s.svc", p->istio_ns);
 	texts_add(hosts, host);
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		json_auto_t *config = plan_mesh_config(one);
-		const char *address =
-		    output_string(json_object_get(config, "defaultConfig"),
-			"discoveryAddress");
+	EACH_ISTIOD(p, one) {
+		const char *address = one->config.discovery_address;
 		const char *port = strrchr(address, ':');
-		const char *custom = mesh_env(one, "ISTIOD_CUSTOM_HOST");
+		const char *custom = one->custom_hosts;
 
-		snprintf(host, sizeof(host), "%s.%s.svc",
-		    output_string(one, "name"), p->istio_ns);
+		snprintf(
+		    host, sizeof(host), "%s.%s.svc", one->name, p->istio_ns);
 		texts_add(hosts, host);
 		add_host(hosts, address,
 		    port != NULL ? (size_t)(port - address) : strlen(address));
@@ -128,16 +122,13 @@ static void profile_command(struct buf *b, const struct plan *p)
 	json_auto_t *accounts = copy_list(p, "accounts");
 	json_auto_t *dns = copy_list(p, "dns");
 	json_auto_t *clusters = copy_list(p, "clusters");
-	const json_t *one;
-	size_t i;
 
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		const char *account = output_string(one, "account");
+	EACH_ISTIOD(p, one) {
+		const char *account = one->account;
 		char text[330];
 
 		snprintf(text, sizeof(text), "%s/%s", p->istio_ns,
-		    account[0] != '\0' ? account : output_string(one, "name"));
+		    account[0] != '\0' ? account : one->name);
 		texts_add(accounts, text);
 	}
 	(void)add_missing_hosts(p, dns);
@@ -194,25 +185,20 @@ static void approval_command(struct buf *b, const struct plan *p)
 /* ---- Roots ---- */
 
 /* When the node wrote the roots that a workload mounts; "": it has not. */
-static const char *roots_time(const struct site *s, const json_t *workload)
+static const char *roots_time(
+    const struct site *s, const struct workload *workload)
 {
-	bool bundle = strcmp(output_string(workload, "root_map"),
-			  PLAN_BUNDLE_SOURCE) == 0;
+	bool bundle = strcmp(workload->root_map, PLAN_BUNDLE_SOURCE) == 0;
 
-	return output_string(
-	    s->roots, bundle ? "" : output_string(workload, "namespace"));
+	return output_string(s->roots, bundle ? "" : workload->ns);
 }
 
 /* A namespace whose proxies do not have the node's roots; NULL. */
 static const char *lacks_roots(const struct plan *p, const struct site *s)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(s->mesh.workloads, i, one)
-	{
+	KUBE_EACH(one, s->mesh.workloads) {
 		if (roots_time(s, one)[0] == '\0')
-			return output_string(one, "namespace");
+			return one->ns;
 	}
 	return plan_has_taken_over(p, s) ? NULL : p->istio_ns;
 }
@@ -237,9 +223,9 @@ static void handover_command(
 
 /* ---- ztunnels that read their root once ---- */
 
-static bool reloads_root(const json_t *ztunnel)
+static bool reloads_root(const struct workload *ztunnel)
 {
-	unsigned v = mesh_version(ztunnel);
+	unsigned v = mesh_version_of(ztunnel->istio_version);
 
 	return v >= MESH_VERSION(1, 29, 2) ||
 	       (v >= MESH_VERSION(1, 28, 6) && v < MESH_VERSION(1, 29, 0));
@@ -248,27 +234,22 @@ static bool reloads_root(const json_t *ztunnel)
 /* It may know only the old root, by which it cannot verify the node after step
  * 7.  That step writes the roots again, so the times tell nothing after it. */
 static bool has_old_root(
-    const struct plan *p, const struct site *s, const json_t *workload)
+    const struct plan *p, const struct site *s, const struct workload *workload)
 {
 	const char *written = roots_time(s, workload);
 
-	if (!json_is_true(json_object_get(workload, "ztunnel")) ||
-	    reloads_root(workload))
+	if (workload->role != PROXY_ZTUNNEL || reloads_root(workload))
 		return false;
 	return written[0] == '\0' ||
 	       (plan_others(p) != NULL &&
-		   strcmp(output_string(workload, "started"), written) <= 0);
+		   strcmp(workload->started, written) <= 0);
 }
 
 static bool any_has_old_root(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->mesh.workloads, i, one)
-		{
+		KUBE_EACH(one, s->mesh.workloads) {
 			if (has_old_root(p, s, one))
 				return true;
 		}
@@ -280,12 +261,8 @@ static bool any_has_old_root(const struct plan *p)
 
 static bool are_rolled_out(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (!json_is_true(json_object_get(one, "rolled_out")))
+	EACH_ISTIOD(p, one) {
+		if (!one->rolled_out)
 			return false;
 	}
 	return true;
@@ -343,9 +320,6 @@ static bool review_profile(const struct plan *p)
 
 static void review_site(const struct plan *p, const struct site *s)
 {
-	const json_t *one;
-	size_t i;
-
 	if (has_istiod_moved(p) && lacks_roots(p, s) != NULL)
 		plan_note(p,
 		    "step 6 waits for the node of context %s to write the "
@@ -353,16 +327,14 @@ static void review_site(const struct plan *p, const struct site *s)
 		    "in namespace %s. If that lasts, see `quorate status`, and "
 		    "the chart's discoverySelectors and excludeNamespaces",
 		    s->context, lacks_roots(p, s));
-	json_array_foreach(s->mesh.workloads, i, one)
-	{
+	KUBE_EACH(one, s->mesh.workloads) {
 		if (has_old_root(p, s, one) &&
 		    mesh_restart_obstacle(one) != NULL)
 			plan_note(p,
 			    "at the end of step 6, restart %s in namespace %s "
 			    "of "
 			    "context %s: %s",
-			    output_string(one, "name"),
-			    output_string(one, "namespace"), s->context,
+			    one->name, one->ns, s->context,
 			    mesh_restart_obstacle(one));
 	}
 }
@@ -429,15 +401,11 @@ static void serving_command(struct buf *b, const struct plan *p)
  * would otherwise read the old ones again. */
 static void ztunnels_command(struct buf *b, const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
 	if (!has_istiod_moved(p) || !are_roots_ours(p))
 		return;
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->mesh.workloads, i, one)
-		{
+		KUBE_EACH(one, s->mesh.workloads) {
 			if (!has_old_root(p, s, one) ||
 			    mesh_restart_obstacle(one) != NULL)
 				continue;
@@ -450,30 +418,26 @@ static void ztunnels_command(struct buf *b, const struct plan *p)
 static void istiod_command(struct buf *b, const struct plan *p)
 {
 	const struct site *primary = &p->sites[0];
-	const json_t *one;
-	size_t i;
 
 	if (signs_ahead(p))
 		approval_command(b, p);
 	istio_csr_stop_command(b, p);
 	serving_command(b, p);
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		bool signs = json_is_true(json_object_get(one, "ca"));
+	EACH_ISTIOD(p, one) {
+		bool signs = one->ca;
 
-		if (signs && !mesh_is_from_helm(one)) {
-			plan_istioctl(b, p, primary, one,
+		if (signs && !mesh_is_from_helm(&one->chart)) {
+			plan_istioctl(b, p, primary, &one->chart,
 			    ",pilot.env.ENABLE_CA_SERVER=false");
 		} else if (signs) {
 			plan_then(b);
-			mesh_istiod_command(b, &primary->mesh, one,
+			mesh_istiod_command(b, &primary->mesh, &one->chart,
 			    "pilot.env.ENABLE_CA_SERVER=false");
-		} else if (json_is_true(json_object_get(one, "rolled_out"))) {
+		} else if (one->rolled_out) {
 			continue;
 		}
 		plan_kubectl(b, primary, p->istio_ns);
-		mesh_command(b, "rollout status deployment/%q",
-		    output_string(one, "name"));
+		mesh_command(b, "rollout status deployment/%q", one->name);
 	}
 	EACH_SITE(p, s)
 	{

@@ -10,48 +10,41 @@
 
 /* ---- 4. The CA address ---- */
 
-static bool lacks_crls(const json_t *ztunnel)
+static bool lacks_crls(const struct ztunnel *ztunnel)
 {
-	return !json_is_true(json_object_get(ztunnel, "crl"));
+	return ztunnel->crl_path[0] == '\0';
 }
 
-static bool is_configured(const struct plan *p, const json_t *ztunnel)
+static bool is_configured(const struct plan *p, const struct ztunnel *ztunnel)
 {
-	return plan_is_ours(p, ztunnel) &&
+	return plan_is_ours(p, ztunnel->ca_address) &&
 	       !(lacks_crls(ztunnel) &&
-		   mesh_version(ztunnel) >= ZTUNNEL_HAS_CRLS);
+		   mesh_version_of(ztunnel->istio_version) >= ZTUNNEL_HAS_CRLS);
 }
 
 /* A row of the DaemonSet's pods that still asks the old CA; NULL. */
-static const json_t *old_pods(
-    const struct plan *p, const struct site *s, const json_t *ztunnel)
+static const struct workload *old_pods(
+    const struct plan *p, const struct site *s, const struct ztunnel *ztunnel)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(s->mesh.workloads, i, one)
-	{
-		if (plan_is_pod_of(one, ztunnel) && !plan_is_ours(p, one))
+	KUBE_EACH(one, s->mesh.workloads) {
+		if (plan_is_pod_of(one, ztunnel) &&
+		    !plan_is_ours(p, one->ca_address))
 			return one;
 	}
 	return NULL;
 }
 
 static bool has_moved(
-    const struct plan *p, const struct site *s, const json_t *ztunnel)
+    const struct plan *p, const struct site *s, const struct ztunnel *ztunnel)
 {
 	return is_configured(p, ztunnel) && old_pods(p, s, ztunnel) == NULL &&
-	       json_is_true(json_object_get(ztunnel, "rolled_out"));
+	       ztunnel->rolled_out;
 }
 
 static bool address_done(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (!plan_is_ours(p, one))
+	EACH_ISTIOD(p, one) {
+		if (!plan_is_ours(p, one->ca_address))
 			return false;
 	}
 	EACH_SITE(p, s)
@@ -59,8 +52,7 @@ static bool address_done(const struct plan *p)
 		if (!s->mesh.has_ztunnels ||
 		    json_array_size(s->without_crls) > 0)
 			return false;
-		json_array_foreach(s->mesh.ztunnels, i, one)
-		{
+		KUBE_EACH(one, s->mesh.ztunnels) {
 			if (!has_moved(p, s, one))
 				return false;
 		}
@@ -72,12 +64,8 @@ static bool address_done(const struct plan *p)
  * others would lose istiod and the node at step 7. */
 static bool review_root_sources(const struct plan *p, const struct site *s)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(s->mesh.istiods, i, one)
-	{
-		const char *provider = mesh_env(one, "PILOT_CERT_PROVIDER");
+	KUBE_EACH(one, s->mesh.istiods) {
+		const char *provider = one->cert_provider;
 
 		if (provider[0] == '\0' || strcmp(provider, "istiod") == 0)
 			continue;
@@ -85,12 +73,11 @@ static bool review_root_sources(const struct plan *p, const struct site *s)
 		    "%s has global.pilotCertProvider=%s, so its proxies mount "
 		    "neither quorate's roots nor its CRLs. Step 4 needs the "
 		    "value istiod",
-		    output_string(one, "name"), provider);
+		    one->name, provider);
 		return false;
 	}
-	json_array_foreach(s->mesh.workloads, i, one)
-	{
-		const char *source = output_string(one, "root_map");
+	KUBE_EACH(one, s->mesh.workloads) {
+		const char *source = one->root_map;
 
 		if (source[0] == '\0' || strcmp(source, PLAN_ROOT_MAP) == 0 ||
 		    strcmp(source, PLAN_BUNDLE_SOURCE) == 0)
@@ -99,30 +86,29 @@ static bool review_root_sources(const struct plan *p, const struct site *s)
 		    "%s in namespace %s of context %s reads its roots from %s, "
 		    "which quorate does not write. Before step 4, remove "
 		    "trustBundleName from Istio's values and restart it",
-		    output_string(one, "name"), output_string(one, "namespace"),
-		    s->context, source);
+		    one->name, one->ns, s->context, source);
 		return false;
 	}
 	return true;
 }
 
 static void review_ztunnel(
-    const struct plan *p, const struct site *s, const json_t *ztunnel)
+    const struct plan *p, const struct site *s, const struct ztunnel *ztunnel)
 {
-	const json_t *old = old_pods(p, s, ztunnel);
+	const struct workload *old = old_pods(p, s, ztunnel);
 	const char *obstacle = old != NULL ? mesh_restart_obstacle(old) : NULL;
-	unsigned version = mesh_version(ztunnel);
+	unsigned version = mesh_version_of(ztunnel->istio_version);
 
 	if (obstacle != NULL)
 		plan_note(p,
 		    "step 4: ztunnel in namespace %s of context %s: %s",
-		    output_string(ztunnel, "namespace"), s->context, obstacle);
+		    ztunnel->ns, s->context, obstacle);
 	if (version != 0 && version < ZTUNNEL_HAS_CRLS)
 		plan_note(p,
 		    "ztunnel %s ignores every revocation. Upgrade it to 1.29 "
 		    "or "
 		    "later, with peerCaCrl.enabled=true",
-		    output_string(ztunnel, "istio_version"));
+		    ztunnel->istio_version);
 	plan_note(p, "ztunnel: these steps are not tested with a running "
 		     "ztunnel. Its restart closes the connections of ambient "
 		     "pods, and it stays ready even without certificates, so "
@@ -151,24 +137,20 @@ static void review_quorum(const struct plan *p)
 
 static bool address_review(const struct plan *p)
 {
-	const json_t *one;
 	bool safe = true;
-	size_t i;
 
 	review_quorum(p);
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (mesh_version(one) != 0 &&
-		    mesh_version(one) < PROXY_HAS_CRLS)
+	EACH_ISTIOD(p, one) {
+		if (mesh_version_of(one->istio_version) != 0 &&
+		    mesh_version_of(one->istio_version) < PROXY_HAS_CRLS)
 			plan_note(p,
 			    "Istio %s ignores CRLs, so step 7 does not enforce "
 			    "revocation until you upgrade to 1.27 or later",
-			    output_string(one, "istio_version"));
+			    one->istio_version);
 	}
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->mesh.ztunnels, i, one)
-		{
+		KUBE_EACH(one, s->mesh.ztunnels) {
 			review_ztunnel(p, s, one);
 		}
 		/* Envoy wants a CRL for every CA of a chain once it has any. */
@@ -195,24 +177,23 @@ static bool address_review(const struct plan *p)
 }
 
 static void ztunnel_command(struct buf *b, const struct plan *p,
-    const struct site *s, const json_t *ztunnel)
+    const struct site *s, const struct ztunnel *ztunnel)
 {
-	unsigned version = mesh_version(ztunnel);
+	unsigned version = mesh_version_of(ztunnel->istio_version);
 	/* A chart that lacks the value ignores it. */
 	bool crls = version == 0 || version >= ZTUNNEL_HAS_CRLS;
 	char values[sizeof(p->ca) + 40];
 
-	if (!is_configured(p, ztunnel) && !mesh_is_from_helm(ztunnel)) {
-		plan_istioctl(b, p, s, ztunnel, "");
+	if (!is_configured(p, ztunnel) && !mesh_is_from_helm(&ztunnel->chart)) {
+		plan_istioctl(b, p, s, &ztunnel->chart, "");
 	} else if (!is_configured(p, ztunnel)) {
 		snprintf(values, sizeof(values), "caAddress=%s%s", p->ca,
 		    crls ? ",peerCaCrl.enabled=true" : "");
 		plan_then(b);
-		mesh_ztunnel_command(b, &s->mesh, ztunnel, values);
+		mesh_ztunnel_command(b, &s->mesh, &ztunnel->chart, values);
 	}
-	plan_kubectl(b, s, output_string(ztunnel, "namespace"));
-	mesh_command(
-	    b, "rollout status daemonset/%q", output_string(ztunnel, "name"));
+	plan_kubectl(b, s, ztunnel->ns);
+	mesh_command(b, "rollout status daemonset/%q", ztunnel->name);
 }
 
 /* A sidecar watches the CRL file only if it exists at the start.  The node
@@ -236,26 +217,23 @@ static void crl_maps_command(struct buf *b, const struct plan *p)
 static void address_command(struct buf *b, const struct plan *p)
 {
 	char value[sizeof(p->ca) + 40];
-	const json_t *one;
-	size_t i;
 
 	crl_maps_command(b, p);
 	snprintf(value, sizeof(value), "global.caAddress=%s", p->ca);
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (plan_is_ours(p, one))
+	EACH_ISTIOD(p, one) {
+		if (plan_is_ours(p, one->ca_address))
 			continue;
-		if (mesh_is_from_helm(one)) {
+		if (mesh_is_from_helm(&one->chart)) {
 			plan_then(b);
-			mesh_istiod_command(b, &p->sites[0].mesh, one, value);
+			mesh_istiod_command(
+			    b, &p->sites[0].mesh, &one->chart, value);
 		} else {
-			plan_istioctl(b, p, p->sites, one, "");
+			plan_istioctl(b, p, p->sites, &one->chart, "");
 		}
 	}
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->mesh.ztunnels, i, one)
-		{
+		KUBE_EACH(one, s->mesh.ztunnels) {
 			if (!has_moved(p, s, one))
 				ztunnel_command(b, p, s, one);
 		}
@@ -274,17 +252,13 @@ const struct step step_address = {
 
 /* Step 4 moves the pods of a ztunnel's DaemonSet. */
 static bool must_restart(
-    const struct plan *p, const struct site *s, const json_t *workload)
+    const struct plan *p, const struct site *s, const struct workload *workload)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(s->mesh.ztunnels, i, one)
-	{
+	KUBE_EACH(one, s->mesh.ztunnels) {
 		if (plan_is_pod_of(workload, one))
 			return false;
 	}
-	return !plan_is_ours(p, workload);
+	return !plan_is_ours(p, workload->ca_address);
 }
 
 static bool restarts_done(const struct plan *p)
@@ -293,7 +267,7 @@ static bool restarts_done(const struct plan *p)
 }
 
 static void review_workload(
-    const struct plan *p, const struct site *s, const json_t *workload)
+    const struct plan *p, const struct site *s, const struct workload *workload)
 {
 	const char *text = mesh_restart_obstacle(workload);
 
@@ -303,21 +277,16 @@ static void review_workload(
 		    "or add a replica or a rolling strategy";
 	if (text != NULL)
 		plan_note(p, "%s in namespace %s%s%s: %s (step 5)",
-		    output_string(workload, "name"),
-		    output_string(workload, "namespace"),
+		    workload->name, workload->ns,
 		    p->sites_n > 1 ? " of context " : "",
 		    p->sites_n > 1 ? s->context : "", text);
 }
 
 static bool restarts_review(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->mesh.workloads, i, one)
-		{
+		KUBE_EACH(one, s->mesh.workloads) {
 			if (must_restart(p, s, one))
 				review_workload(p, s, one);
 		}
@@ -331,16 +300,11 @@ static void restart_site(
     struct buf *b, const struct plan *p, const struct site *s)
 {
 	json_auto_t *seen = json_object();
-	const json_t *one;
-	size_t i;
 
-	json_array_foreach(s->mesh.workloads, i, one)
-	{
+	KUBE_EACH(one, s->mesh.workloads) {
 		char key[400];
 
-		snprintf(key, sizeof(key), "%s %s",
-		    output_string(one, "namespace"),
-		    output_string(one, "name"));
+		snprintf(key, sizeof(key), "%s %s", one->ns, one->name);
 		if (!must_restart(p, s, one) ||
 		    mesh_restart_obstacle(one) != NULL ||
 		    json_object_get(seen, key) != NULL)

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "ca/model/istiod_names.h"
-#include "cli/kube/yaml_json.h"
 #include "cli/session/view.h"
 
 /* ---- Lists of texts ---- */
@@ -73,21 +72,29 @@ void plan_list_option(struct buf *b, const char *option, const json_t *texts)
 		b->failed = true;
 }
 
+static bool has_ztunnel_of_istioctl(const struct site *s)
+{
+	KUBE_EACH(one, s->mesh.ztunnels)
+		if (!mesh_is_from_helm(&one->chart))
+			return true;
+	return false;
+}
+
 /* istioctl installs istiod and ztunnel together, and has no --reuse-values.  A
  * ztunnel chart that lacks peerCaCrl ignores it. */
 void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
-    const json_t *row, const char *more)
+    const struct mesh_chart *chart, const char *more)
 {
 	char ztunnel[sizeof(p->ca) + 60] = "", values[2 * sizeof(ztunnel)];
 	CLEANUP(buf_free) struct buf command = {0};
 
-	if (output_find(s->mesh.ztunnels, "release", "") != NULL)
+	if (has_ztunnel_of_istioctl(s))
 		snprintf(ztunnel, sizeof(ztunnel),
 		    ",ztunnel.caAddress=%s,ztunnel.peerCaCrl.enabled=true",
 		    p->ca);
 	snprintf(values, sizeof(values), "global.caAddress=%s%s%s", p->ca,
 	    ztunnel, more);
-	mesh_istioctl_command(&command, &s->mesh, row, values);
+	mesh_istioctl_command(&command, &s->mesh, chart, values);
 	if (command.failed) {
 		b->failed = true;
 	} else if (!span_eq(buf_span(b), buf_span(&command))) {
@@ -99,51 +106,35 @@ void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
 
 /* ---- The mesh ---- */
 
-const json_t *plan_istiods(const struct plan *p)
+const char *plan_trust_domain(const struct istiod *istiod)
 {
-	return p->sites[0].mesh.istiods;
-}
-
-const char *plan_trust_domain(const json_t *istiod)
-{
-	const char *name = output_string(istiod, "trust_domain");
+	const char *name = istiod->trust_domain;
 
 	return name[0] != '\0' ? name : "cluster.local";
 }
 
-json_t *plan_mesh_config(const json_t *istiod)
+bool plan_is_ours(const struct plan *p, const char *ca_address)
 {
-	const char *text = output_string(istiod, "mesh");
-
-	return text[0] == '\0' ? NULL : yaml_json(span_str(text));
-}
-
-bool plan_is_ours(const struct plan *p, const json_t *row)
-{
-	return strcmp(output_string(row, "ca_address"), p->ca) == 0;
+	return strcmp(ca_address, p->ca) == 0;
 }
 
 bool plan_istiod_signs(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (json_is_true(json_object_get(one, "ca")))
+	EACH_ISTIOD(p, one) {
+		if (one->ca)
 			return true;
 	}
 	return false;
 }
 
-bool plan_is_pod_of(const json_t *workload, const json_t *ztunnel)
+bool plan_is_pod_of(
+    const struct workload *workload, const struct ztunnel *ztunnel)
 {
-	const char *name = output_string(workload, "name");
+	const char *name = workload->name;
 
-	return strcmp(output_string(workload, "namespace"),
-		   output_string(ztunnel, "namespace")) == 0 &&
+	return strcmp(workload->ns, ztunnel->ns) == 0 &&
 	       strncmp(name, "DaemonSet/", 10) == 0 &&
-	       strcmp(name + 10, output_string(ztunnel, "name")) == 0;
+	       strcmp(name + 10, ztunnel->name) == 0;
 }
 
 const json_t *plan_profile(const struct plan *p)
@@ -171,16 +162,12 @@ bool plan_has_taken_over(const struct plan *p, const struct site *s)
 
 bool plan_have_proxies_moved(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
 	EACH_SITE(p, s)
 	{
 		if (!s->mesh.has_pods)
 			return false;
-		json_array_foreach(s->mesh.workloads, i, one)
-		{
-			if (!plan_is_ours(p, one))
+		KUBE_EACH(one, s->mesh.workloads) {
+			if (!plan_is_ours(p, one->ca_address))
 				return false;
 		}
 	}

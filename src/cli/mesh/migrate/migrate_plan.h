@@ -65,6 +65,8 @@ struct plan {
 	for (const struct site *s = (p)->sites; s < (p)->sites + (p)->sites_n; \
 	     s++)
 
+#define EACH_ISTIOD(p, istiod) KUBE_EACH(istiod, (p)->sites[0].mesh.istiods)
+
 struct step {
 	const char *name;
 	bool (*is_done)(const struct plan *p);
@@ -107,21 +109,18 @@ void plan_then(struct buf *b);
 void plan_kubectl(struct buf *b, const struct site *s, const char *ns);
 /* " OPTION A,B,C". */
 void plan_list_option(struct buf *b, const char *option, const json_t *texts);
-/* Starts `istioctl install` for a row of istiods or ztunnels, with all values
+/* Starts `istioctl install` for an istiod or a ztunnel, with all values
  * of step 4 and then `more`, which is "" or ",KEY=VALUE". */
 void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
-    const json_t *row, const char *more);
+    const struct mesh_chart *chart, const char *more);
 
 bool texts_have(const json_t *texts, const char *text);
 /* Unless it is there, or empty. */
 void texts_add(json_t *texts, const char *text);
 
-const json_t *plan_istiods(const struct plan *p);
-const char *plan_trust_domain(const json_t *istiod);
-/* An istiod's mesh configuration; the caller drops it.  NULL: it is unseen. */
-json_t *plan_mesh_config(const json_t *istiod);
-/* Does a row of the mesh have quorate's CA address? */
-bool plan_is_ours(const struct plan *p, const json_t *row);
+const char *plan_trust_domain(const struct istiod *istiod);
+/* Is that quorate's CA address? */
+bool plan_is_ours(const struct plan *p, const char *ca_address);
 bool plan_istiod_signs(const struct plan *p);
 /* The profile istiod; NULL: none. */
 const json_t *plan_profile(const struct plan *p);
@@ -133,7 +132,8 @@ bool plan_has_taken_over(const struct plan *p, const struct site *s);
 bool plan_have_proxies_moved(const struct plan *p);
 /* May istiod or a proxy still depend on the old CA? */
 bool plan_needs_old_ca(const struct plan *p);
-/* Is the row of workloads that DaemonSet's? */
-bool plan_is_pod_of(const json_t *workload, const json_t *ztunnel);
+/* Is the workload that DaemonSet's? */
+bool plan_is_pod_of(
+    const struct workload *workload, const struct ztunnel *ztunnel);
 
 #endif

@@ -17,19 +17,15 @@
 static size_t list_agents(const struct site *s, json_t *agents)
 {
 	const struct config_list *has = &s->node.config.kubernetes_node_agents;
-	const json_t *one;
 	size_t i, before;
 
 	for (i = 0; s->has_chart && i < has->n; i++)
 		texts_add(agents, has->v[i]);
 	before = json_array_size(agents);
-	json_array_foreach(s->mesh.ztunnels, i, one)
-	{
+	KUBE_EACH(one, s->mesh.ztunnels) {
 		char name[330];
 
-		snprintf(name, sizeof(name), "%s/%s",
-		    output_string(one, "namespace"),
-		    output_string(one, "account"));
+		snprintf(name, sizeof(name), "%s/%s", one->ns, one->account);
 		texts_add(agents, name);
 	}
 	return json_array_size(agents) - before;
@@ -48,16 +44,16 @@ static void json_value(struct buf *b, const char *key, const json_t *value)
 
 static void ambient_values(struct buf *b, const struct site *s)
 {
-	const json_t *first = json_array_get(s->mesh.ztunnels, 0);
+	const struct ztunnel *first = s->mesh.ztunnels.v;
 	json_auto_t *agents = json_array();
 
 	if (list_agents(s, agents) > 0) {
 		mesh_command(b, " --set ambient=true");
 		/* The chart's own value knows one account, named ztunnel. */
 		if (json_array_size(agents) == 1 &&
-		    strcmp(output_string(first, "account"), "ztunnel") == 0)
-			mesh_command(b, " --set-string ztunnelNamespace=%q",
-			    output_string(first, "namespace"));
+		    strcmp(first->account, "ztunnel") == 0)
+			mesh_command(
+			    b, " --set-string ztunnelNamespace=%q", first->ns);
 		else
 			json_value(b, "config.kubernetes.node_agents", agents);
 	}
@@ -69,30 +65,12 @@ static void selector_values(
     struct buf *b, const struct plan *p, const struct site *s)
 {
 	json_auto_t *all = json_array();
-	const json_t *one;
 	bool everywhere =
 	    s->has_chart && s->node.config.kubernetes_namespace_selectors.n > 0;
-	size_t i;
 
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		json_auto_t *config = plan_mesh_config(one);
-		json_t *selector;
-		json_t *list = json_object_get(config, "discoverySelectors");
-		size_t k;
-
-		everywhere = everywhere || json_array_size(list) == 0;
-		json_array_foreach(list, k, selector)
-		{
-			everywhere =
-			    everywhere ||
-			    json_object_size(
-				json_object_get(selector, "matchLabels")) +
-				    json_array_size(json_object_get(
-					selector, "matchExpressions")) ==
-				0;
-			json_array_append(all, selector);
-		}
+	EACH_ISTIOD(p, one) {
+		everywhere = everywhere || !one->config.limits_namespaces;
+		json_array_extend(all, one->config.selectors);
 	}
 	if (!everywhere)
 		json_value(b, "discoverySelectors", all);
@@ -154,21 +132,18 @@ static void note_defaults(const struct plan *p)
 
 static bool nodes_review(const struct plan *p)
 {
-	const json_t *one;
 	bool safe = true;
-	size_t i;
 
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		json_auto_t *config = plan_mesh_config(one);
+	EACH_ISTIOD(p, one) {
+		bool known = mesh_config_is_known(&one->config);
 
-		if (config == NULL)
+		if (!known)
 			plan_note(p,
 			    "step 1 needs the trust domain and "
 			    "discoverySelectors "
 			    "of %s, but its mesh configuration cannot be read",
-			    output_string(one, "name"));
-		safe = safe && config != NULL;
+			    one->name);
+		safe = safe && known;
 	}
 	EACH_SITE(p, s)
 	{
@@ -197,8 +172,8 @@ static void chart_command(
 	else
 		mesh_command(b,
 		    "--create-namespace --set trustDomain=%q,cluster=%q%s",
-		    plan_trust_domain(json_array_get(plan_istiods(p), 0)),
-		    s->name, s != p->sites ? ",istiod=false" : "");
+		    plan_trust_domain(&p->sites[0].mesh.istiods.v[0]), s->name,
+		    s != p->sites ? ",istiod=false" : "");
 	chart_values(b, p, s);
 }
 

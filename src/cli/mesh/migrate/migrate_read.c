@@ -11,17 +11,6 @@
 
 /* ---- One cluster ---- */
 
-static void add_members(json_t *texts, const json_t *rows, const char *member)
-{
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(rows, i, one)
-	{
-		texts_add(texts, output_string(one, member));
-	}
-}
-
 /* Namespaces that are in the mesh by a label may have no proxy to show for it:
  * ambient pods have none, and a CronJob's pods come and go. */
 static void read_namespaces(struct site *s)
@@ -36,8 +25,10 @@ static void read_namespaces(struct site *s)
 	char *text = mesh_get_text(&s->mesh, "namespaces", words);
 	char *rest = text, *name;
 
-	add_members(s->namespaces, s->mesh.workloads, "namespace");
-	add_members(s->namespaces, s->mesh.ztunnels, "namespace");
+	KUBE_EACH(one, s->mesh.workloads)
+		texts_add(s->namespaces, one->ns);
+	KUBE_EACH(one, s->mesh.ztunnels)
+		texts_add(s->namespaces, one->ns);
 	while ((name = strsep(&rest, " \n")) != NULL)
 		texts_add(s->namespaces, name);
 	free(text);
@@ -46,10 +37,14 @@ static void read_namespaces(struct site *s)
 /* The first is the name by which other clusters know it. */
 static void read_ids(struct site *s)
 {
-	add_members(s->ids, s->mesh.istiods, "cluster");
-	texts_add(s->ids, output_string(s->mesh.remote, "cluster"));
-	add_members(s->ids, s->mesh.workloads, "cluster");
-	add_members(s->ids, s->mesh.ztunnels, "cluster");
+	KUBE_EACH(one, s->mesh.istiods)
+		texts_add(s->ids, one->cluster);
+	if (s->mesh.is_remote)
+		texts_add(s->ids, s->mesh.remote.cluster);
+	KUBE_EACH(one, s->mesh.workloads)
+		texts_add(s->ids, one->cluster);
+	KUBE_EACH(one, s->mesh.ztunnels)
+		texts_add(s->ids, one->cluster);
 }
 
 static const char *id_of(const struct site *s)
@@ -140,7 +135,7 @@ static enum code refuse(
 
 static enum code refuse_remote(const struct site *s, struct err *e)
 {
-	const char *primaries = output_string(s->mesh.remote, "primaries");
+	const char *primaries = s->mesh.remote.primaries;
 	struct buf command = {0};
 	char text[200];
 
@@ -162,18 +157,17 @@ static enum code refuse_no_istiod(const struct site *s, struct err *e)
 	struct buf command = {0};
 	char text[250];
 
-	if (json_array_size(m->workloads) + json_array_size(m->ztunnels) > 0)
+	if (m->workloads.n + m->ztunnels.n > 0)
 		return err_set(e, E_NOTFOUND,
 		    "no istiod runs in namespace %s of context %s, but Istio's "
 		    "proxies run there. Name istiod's namespace with "
 		    "--istio-namespace",
 		    m->kubectl.ns, s->context);
-	if (json_array_size(m->unseen) > 0)
+	if (m->unseen.n > 0)
 		return err_set(e, E_NOTFOUND,
 		    "no istiod runs in namespace %s of context %s, and whether "
 		    "it has a mesh is unknown: %s",
-		    m->kubectl.ns, s->context,
-		    json_string_value(json_array_get(m->unseen, 0)));
+		    m->kubectl.ns, s->context, m->unseen.v[0]);
 	snprintf(text, sizeof(text),
 	    "no istiod runs in namespace %.63s, and no proxy in the cluster: "
 	    "nothing to migrate (docs/tutorials/istio.md installs a mesh). To "
@@ -188,12 +182,8 @@ static enum code refuse_no_istiod(const struct site *s, struct err *e)
 
 static bool is_external(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (json_is_true(json_object_get(one, "external")))
+	EACH_ISTIOD(p, one) {
+		if (one->external)
 			return true;
 	}
 	return false;
@@ -215,9 +205,9 @@ static enum code check_primary(struct plan *p, struct err *e)
 {
 	struct site *s = &p->sites[0];
 
-	if (s->mesh.remote != NULL)
+	if (s->mesh.is_remote)
 		return refuse_remote(s, e);
-	if (json_array_size(s->mesh.istiods) == 0)
+	if (s->mesh.istiods.n == 0)
 		return refuse_no_istiod(s, e);
 	if (is_external(p) && has_config_cluster(s))
 		return err_set(e, E_CONFLICT,
@@ -237,17 +227,19 @@ static enum code check_remote(struct plan *p, json_t *named, struct err *e)
 {
 	struct site *s = &p->sites[p->sites_n - 1];
 	const struct mesh *primary = &p->sites[0].mesh;
-	bool has_istiod = json_array_size(s->mesh.istiods) > 0;
+	bool has_istiod = s->mesh.istiods.n > 0;
 
-	if (s->mesh.remote == NULL && s->mesh.unreliable)
+	if (s->mesh.pool.failed)
+		return err_nomem(e);
+	if (!s->mesh.is_remote && s->mesh.unreliable)
 		return err_set(e, E_UNAVAILABLE, "context %s: %s", s->context,
-		    json_string_value(json_array_get(s->mesh.unseen, 0)));
-	if (s->mesh.remote == NULL && !has_istiod)
+		    s->mesh.unseen.v[0]);
+	if (!s->mesh.is_remote && !has_istiod)
 		return err_set(e, E_INVAL,
 		    "context %s is not a remote cluster: it has no Service in "
 		    "namespace %s and no webhook that lead to an istiod",
 		    s->context, p->istio_ns);
-	if (s->mesh.remote != NULL && has_istiod)
+	if (s->mesh.is_remote && has_istiod)
 		return err_set(e, E_CONFLICT,
 		    "the remote cluster of context %s runs its own injector "
 		    "(istiodRemote.enabledLocalInjectorIstiod), for which "
@@ -255,7 +247,7 @@ static enum code check_remote(struct plan *p, json_t *named, struct err *e)
 		    "is no plan: see docs/how-to/migrate-from-istiod.md",
 		    s->context);
 	if (primary->has_remote_secrets &&
-	    !texts_have(primary->remote_secrets, id_of(s)))
+	    !kube_texts_have(primary->remote_secrets, id_of(s)))
 		return err_set(e, E_INVAL,
 		    "Istio calls the cluster of context %s \"%s\", and context "
 		    "%s has no remote secret of that name. Leave it out of "
@@ -279,8 +271,6 @@ static enum code check_all_named(
     const struct plan *p, const json_t *named, struct err *e)
 {
 	const struct mesh *m = &p->sites[0].mesh;
-	const json_t *one;
-	size_t i;
 
 	if (is_external(p) && !m->has_remote_secrets &&
 	    json_array_size(named) == 0)
@@ -290,9 +280,8 @@ static enum code check_all_named(
 		    "namespace "
 		    "%s, or name every remote with --remote-context",
 		    p->istio_ns);
-	json_array_foreach(m->remote_secrets, i, one)
-	{
-		const char *name = json_string_value(one);
+	KUBE_EACH(one, m->remote_secrets) {
+		const char *name = *one;
 
 		if (texts_have(named, name))
 			continue;
@@ -384,21 +373,17 @@ static void ask_node(struct plan *p, struct client *c, size_t server)
 static void read_dependents(struct plan *p, struct session *s)
 {
 	struct client *c = NULL;
-	const json_t *one;
-	size_t i;
 
-	json_array_foreach(p->sites[0].mesh.remote_secrets, i, one)
-	{
-		if (!is_in_plan(p, json_string_value(one)) &&
-		    !is_registered(p, json_string_value(one)))
-			texts_add(p->dependents, json_string_value(one));
+	KUBE_EACH(one, p->sites[0].mesh.remote_secrets) {
+		if (!is_in_plan(p, *one) && !is_registered(p, *one))
+			texts_add(p->dependents, *one);
 	}
 	if (everywhere_client(s, p->view, &c, NULL) != E_OK) {
 		plan_note(p, "the nodes cannot be asked whether their clusters "
 			     "still need the old CA. Check before step 7");
 		return;
 	}
-	for (i = 0; i < client_servers(c); i++)
+	for (size_t i = 0; i < client_servers(c); i++)
 		ask_node(p, c, i);
 	client_close(c);
 }
@@ -428,11 +413,11 @@ static void read_view(struct plan *p, struct cli_args *a)
 }
 
 static enum code check_domain(
-    const json_t *istiod, const char *ours, struct err *e)
+    const struct istiod *istiod, const char *ours, struct err *e)
 {
 	const char *theirs = plan_trust_domain(istiod);
 
-	if (ours[0] == '\0' || json_object_get(istiod, "mesh") == NULL ||
+	if (ours[0] == '\0' || istiod->config.state == MESH_CONFIG_UNSEEN ||
 	    strcmp(theirs, ours) == 0)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
@@ -445,12 +430,9 @@ static enum code check_domain(
 static enum code check_domains(const struct plan *p, struct err *e)
 {
 	const char *domain = output_string(p->view, "trust_domain");
-	const json_t *one;
 	enum code rc = E_OK;
-	size_t i;
 
-	json_array_foreach(plan_istiods(p), i, one)
-	{
+	EACH_ISTIOD(p, one) {
 		EACH_SITE(p, s)
 		{
 			if (rc == E_OK && s->has_chart)
@@ -467,18 +449,14 @@ static enum code check_domains(const struct plan *p, struct err *e)
 
 static void take_unseen(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->mesh.unseen, i, one)
-		{
+		KUBE_EACH(one, s->mesh.unseen) {
 			if (s == p->sites)
-				plan_note(p, "%s", json_string_value(one));
+				plan_note(p, "%s", *one);
 			else
-				plan_note(p, "context %s: %s", s->context,
-				    json_string_value(one));
+				plan_note(
+				    p, "context %s: %s", s->context, *one);
 		}
 	}
 }
@@ -512,6 +490,11 @@ enum code plan_read(struct plan *p, struct cli_args *a, struct err *e)
 	read_view(p, a);
 	plan_read_trust(p);
 	take_unseen(p);
+	EACH_SITE(p, s)
+	{
+		if (s->mesh.pool.failed)
+			return err_nomem(e);
+	}
 	return check_domains(p, e);
 }
 

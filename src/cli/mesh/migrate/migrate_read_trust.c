@@ -27,17 +27,11 @@ static char *read_one(
 
 static bool reads_bundle(const struct plan *p, const struct site *s)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (mesh_env_is_on(
-			one, "ENABLE_CLUSTER_TRUST_BUNDLE_API", false))
+	EACH_ISTIOD(p, one) {
+		if (one->uses_bundle)
 			return true;
 	}
-	return output_find(s->mesh.workloads, "root_map", PLAN_BUNDLE_SOURCE) !=
-	       NULL;
+	return mesh_mounts_roots(&s->mesh, PLAN_BUNDLE_SOURCE);
 }
 
 static void read_root_writers(struct site *s)
@@ -81,14 +75,8 @@ static void read_old_crls(struct site *s)
  * turned off. */
 static bool old_ca_omits_crl_maps(const struct plan *p, const struct site *s)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (json_is_true(json_object_get(one, "ca")) &&
-		    (s->uses_bundle ||
-			!mesh_env_is_on(one, "PILOT_ENABLE_CA_CRL", true)))
+	EACH_ISTIOD(p, one) {
+		if (one->ca && (s->uses_bundle || !one->writes_crls))
 			return true;
 	}
 	return json_array_size(s->istio_csrs) > 0;
@@ -169,20 +157,22 @@ static void read_serving(struct plan *p, struct site *s)
 }
 
 /* istiod's own CA listens on the port of its xDS server. */
-static bool asks_another(const struct plan *p, const json_t *rows)
+static bool is_another_ca(const struct plan *p, const char *address)
 {
-	const json_t *one;
-	size_t i;
+	const char *port = strrchr(address, ':');
 
-	json_array_foreach(rows, i, one)
-	{
-		const char *address = output_string(one, "ca_address");
-		const char *port = strrchr(address, ':');
+	return port != NULL && strcmp(port, ":15012") != 0 &&
+	       !plan_is_ours(p, address);
+}
 
-		if (port != NULL && strcmp(port, ":15012") != 0 &&
-		    !plan_is_ours(p, one))
+static bool asks_another(const struct plan *p, const struct mesh *m)
+{
+	KUBE_EACH(one, m->istiods)
+		if (is_another_ca(p, one->ca_address))
 			return true;
-	}
+	KUBE_EACH(one, m->workloads)
+		if (is_another_ca(p, one->ca_address))
+			return true;
 	return false;
 }
 
@@ -202,6 +192,5 @@ void plan_read_trust(struct plan *p)
 	read_serving(p, primary);
 	p->other_ca = !plan_istiod_signs(p) &&
 		      (istio_csr_runs(p) || p->certificate[0] != '\0' ||
-			  asks_another(p, primary->mesh.istiods) ||
-			  asks_another(p, primary->mesh.workloads));
+			  asks_another(p, &primary->mesh));
 }
