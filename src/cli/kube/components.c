@@ -142,10 +142,10 @@ struct ztunnel ztunnel_read(struct kube_pool *pool, const json_t *o)
 	};
 }
 
-struct istiod istiod_read(struct kube_pool *pool, const json_t *o)
+struct mesh_istiod istiod_read(struct kube_pool *pool, const json_t *o)
 {
 	struct mesh_chart chart = chart_of(pool, o, "istiod-", "labels");
-	struct istiod istiod = {
+	struct mesh_istiod istiod = {
 	    .name = TEXT_AT(o, "metadata", "name"),
 	    .ns = chart.ns,
 	    .revision = chart.revision,
@@ -187,7 +187,7 @@ static const char *yaml_line(
 	    pool, "%.*s", (int)strcspn(text, "\"'\r\n "), text);
 }
 
-void istiod_read_settings(struct kube_pool *pool, struct istiod *istiod,
+void istiod_read_settings(struct kube_pool *pool, struct mesh_istiod *istiod,
     const char *config, const char *values)
 {
 	const json_t *all = kube_pool_hold(pool, json_loads(values, 0, NULL));

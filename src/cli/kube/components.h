@@ -23,7 +23,7 @@ struct injector {
 };
 
 /* The Deployment of one revision. */
-struct istiod {
+struct mesh_istiod {
 	const char *name, *ns, *revision, *account, *cluster, *istio_version;
 	struct mesh_chart chart;
 	bool rolled_out;
@@ -96,10 +96,11 @@ struct workload {
 };
 
 /* Leaves the settings unseen. */
-struct istiod istiod_read(struct kube_pool *pool, const json_t *deployment);
+struct mesh_istiod istiod_read(
+    struct kube_pool *pool, const json_t *deployment);
 /* The texts of its mesh configuration and of its injector's values; "" for one
  * that was not found. */
-void istiod_read_settings(struct kube_pool *pool, struct istiod *istiod,
+void istiod_read_settings(struct kube_pool *pool, struct mesh_istiod *istiod,
     const char *config, const char *values);
 struct ztunnel ztunnel_read(struct kube_pool *pool, const json_t *daemon_set);
 

@@ -55,6 +55,22 @@ json_t *mesh_get(struct mesh *m, const char *what, const char *const *words)
 	return kube_pool_hold(&m->pool, o);
 }
 
+json_t *mesh_get_as(struct mesh *m, const char *what, const char *const *words,
+    json_t *(*parse)(struct span text))
+{
+	CLEANUP(buf_free) struct buf text = {0};
+	struct err e = {0};
+	json_t *o = NULL;
+
+	if (kubectl_read(&m->kubectl, words, &text, &e) == E_OK) {
+		o = parse(buf_span(&text));
+		(void)!err_set(&e, E_INVAL, "kubectl's output is malformed");
+	}
+	if (o == NULL && what != NULL)
+		mesh_unseen(m, what, &e);
+	return kube_pool_hold(&m->pool, o);
+}
+
 /* ---- istiods ---- */
 
 /* A member of the data of a revision's ConfigMap; "": there is none. */
@@ -75,7 +91,7 @@ static const char *map_text(
 
 static void add_istiod(struct mesh *m, const json_t *deployment)
 {
-	struct istiod one = istiod_read(&m->pool, deployment);
+	struct mesh_istiod one = istiod_read(&m->pool, deployment);
 	const char *config = map_text(m, "istio", one.revision, "mesh");
 	const char *values =
 	    map_text(m, "istio-sidecar-injector", one.revision, "values");
@@ -145,6 +161,17 @@ static bool is_there(
 	return text.len > 0;
 }
 
+struct yes_no mesh_has_secret(struct mesh *m, const char *name)
+{
+	char *text =
+	    mesh_get_text(m, name, WORDS("secret", name, "--output=name"));
+	struct yes_no has = {
+	    text != NULL && text[0] != '\0', text != NULL && text[0] == '\0'};
+
+	free(text);
+	return has;
+}
+
 static size_t count_machines(struct mesh *m)
 {
 	static const char *const words[] = {
@@ -186,7 +213,8 @@ void mesh_free(struct mesh *m)
 
 /* ---- Finding a row ---- */
 
-const struct istiod *mesh_istiod_of(const struct mesh *m, const char *revision)
+const struct mesh_istiod *mesh_istiod_of(
+    const struct mesh *m, const char *revision)
 {
 	KUBE_EACH(one, m->istiods)
 		if (strcmp(one->revision, revision) == 0)

@@ -5,6 +5,7 @@
 #ifndef QUORATE_CLI_MESH_H
 #define QUORATE_CLI_MESH_H
 
+#include "cli/answers/yes_no.h"
 #include "cli/kube/components.h"
 #include "cli/kube/kubectl.h"
 
@@ -14,7 +15,7 @@ struct mesh {
 	struct kubectl kubectl; /* Istio's namespace */
 	struct kube_pool pool;  /* owns all that was read */
 	struct {
-		struct istiod *v;
+		struct mesh_istiod *v;
 		size_t n;
 	} istiods;
 	struct {
@@ -53,8 +54,11 @@ void mesh_free(struct mesh *m);
 /* An unseen thing more. */
 void mesh_unseen(struct mesh *m, const char *what, const struct err *why);
 
+/* In Istio's namespace.  Neither: it is unseen. */
+struct yes_no mesh_has_secret(struct mesh *m, const char *name);
 /* NULL: there is none of that revision. */
-const struct istiod *mesh_istiod_of(const struct mesh *m, const char *revision);
+const struct mesh_istiod *mesh_istiod_of(
+    const struct mesh *m, const char *revision);
 /* Has any workload that root_map? */
 bool mesh_mounts_roots(const struct mesh *m, const char *root_map);
 

@@ -20,6 +20,8 @@
 	"{{$x := \"\"}}{{range .env}}{{if eq .name \"" name "\"}}"             \
 	"{{$x = or .value \"\"}}{{end}}{{end}}{{js $x}}"
 
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
 /* Fills m->workloads and m->has_pods. */
 void mesh_read_pods(struct mesh *m);
 /* Adds the pods of the lines that kubectl prints for that.  It takes any text,
@@ -33,5 +35,10 @@ void mesh_read_topology(struct mesh *m);
 char *mesh_get_text(struct mesh *m, const char *what, const char *const *words);
 /* The same with words that end with --output=json.  It is the pool's. */
 json_t *mesh_get(struct mesh *m, const char *what, const char *const *words);
+
+/* The same by a parser that returns NULL for malformed text.  what is NULL if a
+ * failure is not to be listed. */
+json_t *mesh_get_as(struct mesh *m, const char *what, const char *const *words,
+    json_t *(*parse)(struct span text));
 
 #endif

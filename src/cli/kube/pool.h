@@ -23,6 +23,15 @@ struct kube_texts {
 	size_t n;
 };
 
+/* Declares a list of what a cluster has.  Unless `read` is set, the cluster did
+ * not say, and the list is empty. */
+#define KUBE_LIST(name, type)                                                  \
+	struct name {                                                          \
+		type *v;                                                       \
+		size_t n;                                                      \
+		bool read;                                                     \
+	}
+
 #define KUBE_EACH(row, list)                                                   \
 	for (const __typeof__(*(list).v) *row = (list).v;                      \
 	     row != NULL && row < (list).v + (list).n; row++)

@@ -29,6 +29,20 @@ static inline const char *shape_text(const json_t *value)
 #define IS_AT(text, o, ...) (strcmp(TEXT_AT(o, __VA_ARGS__), text) == 0)
 #define NUMBER_AT(o, ...) ((uint64_t)json_integer_value(AT(o, __VA_ARGS__)))
 
+/* Takes the first word of a line, and the space after it. */
+static inline struct span shape_word(struct span *line)
+{
+	size_t n = 0;
+	struct span word;
+
+	while (n < line->len && line->p[n] != ' ')
+		n++;
+	word = span_of(line->p, n);
+	n += n < line->len;
+	*line = span_of(line->p + n, line->len - n);
+	return word;
+}
+
 /* A switch in a variable, which Istio reads with Go's strconv.ParseBool. */
 static inline bool shape_is_on(const char *value, bool otherwise)
 {

@@ -2,7 +2,7 @@
  * CRLs and a server's certificate: none is current without the CA's. */
 #include <stdlib.h>
 
-#include "cli/mesh/doctor/facts.h"
+#include "cli/kube/mesh_trust.h"
 #include "cli/mesh/doctor/pem_compare.h"
 #include "../fuzz.h"
 
@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct span text = span_of(data, size);
 
-	json_decref(facts_parse_maps(text));
+	json_decref(map_copies_parse(text));
 	if (pem_compare_roots(text, SPAN_EMPTY) == PEM_CURRENT ||
 	    pem_compare_crls(text, SPAN_EMPTY, 1800000000) == PEM_CURRENT ||
 	    pem_compare_serving(text, SPAN_EMPTY, "a", 0) == PEM_CURRENT ||

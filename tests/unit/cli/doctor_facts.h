@@ -45,6 +45,16 @@ static struct ca_profile profile;
 /* The components in short, from which finds() makes those of f.mesh. */
 static json_t *istiods, *ztunnels, *workloads;
 static json_t *istiod, *pod;
+/* Objects as kubectl lists them, which finds() reads.  NULL: unseen. */
+static struct {
+	json_t *namespaces;
+	json_t *class_defaults;
+	json_t *envoy_filters;
+	json_t *peer_authentications;
+	json_t *policies;
+	json_t *service_entries;
+	json_t *remote_config;
+} raw;
 
 /* JSON in which ' stands for ". */
 static inline json_t *parse(const char *text)
@@ -88,9 +98,17 @@ static inline void put_map(json_t *maps, const char *ns, const struct buf *text)
 
 static inline void add_namespace(const char *ns, const char *labels)
 {
-	json_object_set_new(f.namespaces, ns, parse(labels));
-	put_map(f.root_maps, ns, &f.roots);
-	put_map(f.crl_maps, ns, &f.crls);
+	json_object_set_new(raw.namespaces, ns, parse(labels));
+	put_map(f.root_maps.by_ns, ns, &f.roots);
+	put_map(f.crl_maps.by_ns, ns, &f.crls);
+}
+
+static inline struct pem_object pem_object_with(struct span pem)
+{
+	const char *copy =
+	    kube_pool_printf(&f.mesh.pool, "%.*s", SPAN_ARG(pem));
+
+	return (struct pem_object){.exists.yes = true, .pem = span_str(copy)};
 }
 
 static inline void make_view(void)
@@ -135,14 +153,15 @@ void before_each(void)
 	    .node_ready = true,
 	    .access = ACCESS_CLOSED,
 	    .view = &view,
-	    .namespaces = json_object(),
-	    .root_maps = json_object(),
-	    .crl_maps = json_object(),
-	    .class_defaults = json_array(),
-	    .envoy_filters = json_array(),
-	    .peer_authentications = parse("[" STRICT "]"),
-	    .destination_rules = json_array(),
-	    .serving = json_stringn((const char *)serving.p, serving.len)};
+	    .destination_rules.read = true};
+	f.root_maps.by_ns = kube_pool_hold(&f.mesh.pool, json_object());
+	f.crl_maps.by_ns = kube_pool_hold(&f.mesh.pool, json_object());
+	f.serving = pem_object_with(buf_span(&serving));
+	memset(&raw, 0, sizeof(raw));
+	raw.namespaces = json_object();
+	raw.class_defaults = json_array();
+	raw.envoy_filters = json_array();
+	raw.peer_authentications = parse("[" STRICT "]");
 	MUST(config_read(&f.node.config, span_str(NODE_YAML), "node", &err));
 	MUST(config_set(&f.node.config, "seal_key.file", "/run/key", &err));
 	buf_add_span(&f.roots, buf_span(&ca.pem));
@@ -162,6 +181,28 @@ void after_each(void)
 	json_decref(istiods);
 	json_decref(ztunnels);
 	json_decref(workloads);
+	json_decref(raw.namespaces);
+	json_decref(raw.class_defaults);
+	json_decref(raw.envoy_filters);
+	json_decref(raw.peer_authentications);
+	json_decref(raw.policies);
+	json_decref(raw.service_entries);
+	json_decref(raw.remote_config);
+}
+
+static inline void read_objects(void)
+{
+	struct kube_pool *pool = &f.mesh.pool;
+
+	doctor_mesh_fill(&f.mesh, istiods, ztunnels, workloads);
+	f.namespaces = mesh_namespaces_read(pool, raw.namespaces, NULL);
+	f.class_defaults = class_defaults_read(pool, raw.class_defaults);
+	f.envoy_filters = envoy_filters_read(pool, raw.envoy_filters);
+	f.peer_authentications =
+	    peer_authentications_read(pool, raw.peer_authentications);
+	f.policies = authorization_policies_read(pool, raw.policies);
+	f.service_entries = service_entries_read(pool, raw.service_entries);
+	f.remote_configs = mesh_configs_read(pool, raw.remote_config);
 }
 
 /* The checks of all findings, in their order, with spaces between them. */
@@ -173,7 +214,7 @@ static inline void finds(const char *checks)
 
 	findings_free(&r);
 	findings_init(&r);
-	doctor_mesh_fill(&f.mesh, istiods, ztunnels, workloads);
+	read_objects();
 	MUST(rules_apply(&r, &f, &err));
 	json_array_foreach(r.findings, i, one)
 	{

@@ -32,9 +32,11 @@ static inline json_t *object_of(
 		      "istio:", TEXT_AT(row, "istio_version"), "env", env));
 }
 
-static inline struct istiod istiod_of(struct kube_pool *pool, const json_t *row)
+static inline struct mesh_istiod istiod_of(
+    struct kube_pool *pool, const json_t *row)
 {
-	struct istiod one = istiod_read(pool, object_of(pool, row, "istiod-"));
+	struct mesh_istiod one =
+	    istiod_read(pool, object_of(pool, row, "istiod-"));
 	char *values = json_dumps(AT(row, "values"), 0);
 
 	istiod_read_settings(

@@ -178,7 +178,8 @@ TEST(a_ztunnel_pod_that_is_not_yet_replaced_counts)
 
 TEST(nothing_that_was_not_read_is_a_yes)
 {
-	json_t **facts[] = {&f.root_maps, &f.crl_maps, &f.envoy_filters};
+	json_t **facts[] = {
+	    &f.root_maps.by_ns, &f.crl_maps.by_ns, &raw.envoy_filters};
 
 	for (size_t i = 0; i < ROWS(facts); i++) {
 		json_t *kept = *facts[i];
@@ -235,7 +236,7 @@ TEST(a_mesh_on_istiods_ca_is_told_to_migrate_and_nothing_else)
 {
 	change(istiod, "{'ca':true,'ca_address':''}");
 	change(pod, "{'ca_address':'" ISTIODS "'}");
-	json_object_clear(f.crl_maps);
+	json_object_clear(f.crl_maps.by_ns);
 	finds("other-ca");
 	row_is("namespace", "istiod no");
 	command_has(0, 0, "quorate migrate plan --kube-context ctx");
@@ -278,7 +279,7 @@ TEST(beside_istio_csr_the_config_maps_decide)
 	finds("istio-csr");
 	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
 	f.node.config.kubernetes_protocols_only = true;
-	json_object_clear(f.crl_maps);
+	json_object_clear(f.crl_maps.by_ns);
 	finds("istio-csr crl-configmap");
 	row_is("namespace", "istio-csr no");
 	assert_non_null(
@@ -305,8 +306,7 @@ TEST(a_new_profile_for_istiod_is_limited_to_this_cluster)
 
 TEST(istiod_restarts_only_once_its_secret_is_filled)
 {
-	json_decref(f.serving);
-	f.serving = json_null();
+	f.serving = (struct pem_object){.exists.no = true};
 	finds("istiod-tls");
 	command_has(0, 1, "secret/istiod-tls && kubectl");
 }
@@ -317,16 +317,16 @@ TEST(a_remote_cluster_needs_no_istiod_but_the_trust_domain)
 	finds("no-istiod");
 	f.mesh.is_remote = true;
 	f.mesh.remote.cluster = "east";
-	f.remote_config =
+	raw.remote_config =
 	    parse("[{'metadata':{'labels':{'istio.io/rev':'b'}},"
 		  "'data':{'mesh':'trustDomain: corp.example'}}]");
 	finds("remote-cluster");
 	row_is("namespace", "quorate yes");
 	assert_int_equal(findings_count(&r, SEVERITY_NOTE), 1);
-	add(f.remote_config,
+	add(raw.remote_config,
 	    "{'metadata':{'name':'istio'},'data':{'mesh':''}}");
 	finds("remote-cluster trust-domain");
-	json_array_clear(f.remote_config);
+	json_array_clear(raw.remote_config);
 	finds("remote-cluster trust-domain");
 }
 
@@ -379,7 +379,7 @@ TEST(deny_rules_that_istiod_does_not_read_are_found)
 		"deny-rules plain-text"}};
 	char text[200];
 
-	json_object_set_new(f.namespaces, "istio-system", parse("{'a':'b'}"));
+	json_object_set_new(raw.namespaces, "istio-system", parse("{'a':'b'}"));
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
 		snprintf(text, sizeof(text),
 		    "{'mesh':'{trustDomain: corp.example, discoverySelectors: "
@@ -411,8 +411,9 @@ TEST(plain_text_is_a_note_that_changes_no_verdict)
 		"plain-text"}};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		json_decref(f.peer_authentications);
-		f.peer_authentications = rows[i][0] ? parse(rows[i][0]) : NULL;
+		json_decref(raw.peer_authentications);
+		raw.peer_authentications =
+		    rows[i][0] ? parse(rows[i][0]) : NULL;
 		finds(rows[i][1]);
 		row_is("namespace", "quorate yes");
 		assert_int_equal(findings_count(&r, SEVERITY_NOTE),
@@ -422,12 +423,12 @@ TEST(plain_text_is_a_note_that_changes_no_verdict)
 
 TEST(a_missing_config_map_is_explained_by_the_nodes_selectors)
 {
-	json_object_del(f.crl_maps, "shop");
+	json_object_del(f.crl_maps.by_ns, "shop");
 	finds("crl-configmap");
 	command_has(0, 0, "quorate status");
 	MUST(config_set(
 	    &f.node.config, "kubernetes.namespace_selectors", "a=b,c=d", &err));
-	f.selected = json_object();
+	f.selected.read = true;
 	finds("crl-configmap");
 	command_has(0, 0, "label namespace shop a=b c=d");
 }
@@ -435,10 +436,10 @@ TEST(a_missing_config_map_is_explained_by_the_nodes_selectors)
 TEST(a_cluster_trust_bundle_replaces_the_root_config_map)
 {
 	change(pod, "{'root_map':'ClusterTrustBundle/" ROOT_BUNDLE "'}");
-	json_object_del(f.root_maps, "shop");
-	f.root_bundle = json_stringn((const char *)f.roots.p, f.roots.len);
+	json_object_del(f.root_maps.by_ns, "shop");
+	f.root_bundle = pem_object_with(buf_span(&f.roots));
 	finds("");
-	json_string_set(f.root_bundle, "");
+	f.root_bundle = pem_object_with(span_str(""));
 	finds("root-bundle");
 }
 
@@ -450,10 +451,10 @@ TEST(a_cluster_trust_bundle_replaces_the_root_config_map)
 TEST(of_equally_old_defaults_the_first_by_name_counts)
 {
 	json_t *theirs =
-	    add(f.class_defaults, DEFAULTS("a", "1", "spec: {x: 1}"));
+	    add(raw.class_defaults, DEFAULTS("a", "1", "spec: {x: 1}"));
 
 	finds(""); /* no gateway, and nothing is hidden */
-	add(f.class_defaults, DEFAULTS("quorate-gateways", "1", ""));
+	add(raw.class_defaults, DEFAULTS("quorate-gateways", "1", ""));
 	finds("gateway-defaults");
 	assert_non_null(
 	    strstr(output_string(json_array_get(r.findings, 0), "message"),
@@ -469,8 +470,8 @@ TEST(of_equally_old_defaults_the_first_by_name_counts)
 
 TEST(defaults_that_cannot_be_read_are_not_replaced)
 {
-	add(f.class_defaults, DEFAULTS("a", "2", "spec: [1]"));
-	add(f.class_defaults, DEFAULTS("quorate-gateways", "1", ""));
+	add(raw.class_defaults, DEFAULTS("a", "2", "spec: [1]"));
+	add(raw.class_defaults, DEFAULTS("quorate-gateways", "1", ""));
 	finds("gateway-defaults");
 	assert_int_equal(json_array_size(json_object_get(
 			     json_array_get(r.findings, 0), "commands")),
@@ -488,7 +489,7 @@ TEST(a_class_of_another_name_gets_defaults_of_its_own)
 
 TEST(an_envoy_filter_counts_where_it_applies)
 {
-	json_t *filter = add(f.envoy_filters,
+	json_t *filter = add(raw.envoy_filters,
 	    "{'metadata':{'namespace':'bank'},'spec':{'a':[{'google_grpc':"
 	    "{'stat_prefix':'quorate','target_uri':'old.svc:8443'}}]}}");
 
@@ -550,7 +551,7 @@ TEST(five_hundred_broken_namespaces_fit_on_a_screen)
 	for (int i = 0; i < 500; i++) {
 		snprintf(ns, sizeof(ns), "team-%050d", i);
 		add_namespace(ns, "{'istio.io/rev':'a-tag'}");
-		json_object_del(f.crl_maps, ns);
+		json_object_del(f.crl_maps.by_ns, ns);
 	}
 	finds("crl-configmap");
 	assert_in_range(count_lines(printed(false), 80), 10, 24);
@@ -577,10 +578,10 @@ TEST(a_pods_text_reaches_neither_the_terminal_nor_the_shell)
 
 TEST(all_filters_must_read_the_roots_again)
 {
-	add(f.envoy_filters, READ_AT("at-1"));
-	add(f.envoy_filters, READ_AT("at-1"));
+	add(raw.envoy_filters, READ_AT("at-1"));
+	add(raw.envoy_filters, READ_AT("at-1"));
 	finds("");
-	add(f.envoy_filters, READ_AT("initial"));
+	add(raw.envoy_filters, READ_AT("initial"));
 	finds("sds-roots-read");
 }
 

@@ -1,9 +1,12 @@
 /* The rules of quorate doctor about federated trust domains. */
 #include "doctor_facts.h"
 
-static json_t *federate(const char *namespaces)
+/* ns has proxies that federate; NULL: none has. */
+static json_t *federate(const char *ns)
 {
-	f.federating = parse(namespaces);
+	f.federating.read = true;
+	if (ns != NULL)
+		KUBE_APPEND(&f.mesh.pool, f.federating, ns);
 	f.domains = json_array();
 	return add(f.domains, "{'trust_domain':'b.test','in_sds':true,"
 			      "'not_after':'2040-01-01T00:00:00Z'}");
@@ -11,7 +14,7 @@ static json_t *federate(const char *namespaces)
 
 TEST(proxies_that_do_not_federate_are_no_problem)
 {
-	change(federate("{}"), "{'stale':true}");
+	change(federate(NULL), "{'stale':true}");
 	add(ztunnels, ZTUNNEL);
 	finds("federation-roots federation-unused federation-ambient");
 	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
@@ -19,7 +22,7 @@ TEST(proxies_that_do_not_federate_are_no_problem)
 
 TEST(a_federated_domain_needs_usable_roots)
 {
-	json_t *domain = federate("{'shop':true}");
+	json_t *domain = federate("shop");
 
 	finds("");
 	change(domain, "{'sds_error':'Envoy cannot use root 1'}");
@@ -31,7 +34,7 @@ TEST(a_federated_domain_needs_usable_roots)
 
 TEST(a_federated_domain_must_not_be_an_alias)
 {
-	federate("{'shop':true}");
+	federate("shop");
 	change(istiod, "{'mesh':'{trustDomain: corp.example, "
 		       "trustDomainAliases: [b.test, cluster.local]}'}");
 	finds("federation-alias federation-alias");
@@ -59,10 +62,10 @@ TEST(a_policy_must_name_the_trust_domain_that_it_admits)
 	    {"shop", "DENY", FROM("'notNamespaces':['a']"), true},
 	};
 
-	federate("{'shop':true}");
+	federate("shop");
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		json_decref(f.policies);
-		f.policies = json_pack("[{s:{s:s}, s:{s:s, s:[o]}}]",
+		json_decref(raw.policies);
+		raw.policies = json_pack("[{s:{s:s}, s:{s:s, s:[o]}}]",
 		    "metadata", "namespace", rows[i].ns, "spec", "action",
 		    rows[i].action, "rules", parse(rows[i].rule));
 		finds(rows[i].loose ? "federation-policy" : "");
@@ -71,11 +74,11 @@ TEST(a_policy_must_name_the_trust_domain_that_it_admits)
 
 TEST(a_primarys_policies_apply_to_the_pods_of_its_remotes)
 {
-	federate("{}");
-	add(f.envoy_filters, "{'metadata':{'namespace':'istio-system'},"
-			     "'spec':{'name':'FEDERATED'}}");
-	f.policies = parse("[{'metadata':{'namespace':'far'},'spec':{'rules':"
-			   "[{'from':[{'source':{'namespaces':['a']}}]}]}}]");
+	federate(NULL);
+	add(raw.envoy_filters, "{'metadata':{'namespace':'istio-system'},"
+			       "'spec':{'name':'FEDERATED'}}");
+	raw.policies = parse("[{'metadata':{'namespace':'far'},'spec':{'rules':"
+			     "[{'from':[{'source':{'namespaces':['a']}}]}]}}]");
 	finds("federation-unused");
 	KUBE_APPEND(&f.mesh.pool, f.mesh.remote_secrets, "west");
 	finds("federation-policy");
@@ -85,9 +88,9 @@ TEST(a_service_entry_must_name_its_server)
 {
 	json_t *entry;
 
-	federate("{'shop':true}");
-	f.service_entries = json_array();
-	entry = add(f.service_entries,
+	federate("shop");
+	raw.service_entries = json_array();
+	entry = add(raw.service_entries,
 	    "{'spec':{'location':'MESH_INTERNAL','endpoints':"
 	    "[{'labels':{'security.istio.io/tlsMode':'istio'}}]}}");
 	finds("federation-server");

@@ -6,11 +6,12 @@
 /* Takes the list, which is NULL if it could not be read. */
 static size_t notes_for(json_t *rules)
 {
-	struct facts f = {.mesh.istiods = {&(struct istiod){0}, 1},
-	    .destination_rules = rules};
+	struct facts f = {.mesh.istiods = {&(struct mesh_istiod){0}, 1}};
 	struct findings r;
 	size_t notes;
 
+	f.destination_rules = destination_rules_read(
+	    &f.mesh.pool, kube_pool_hold(&f.mesh.pool, rules));
 	findings_init(&r);
 	origination_check(&(struct exam){.f = &f, .m = &f.mesh, .r = &r});
 	notes = findings_count(&r, SEVERITY_NOTE);

@@ -1,5 +1,5 @@
 /* How quorate doctor reads ConfigMaps, and compares them with the CA's. */
-#include "cli/mesh/doctor/facts.h"
+#include "cli/kube/mesh_trust.h"
 #include "cli/mesh/doctor/pem_compare.h"
 #include "cli/term/output.h"
 #include "doctor_ca.h"
@@ -180,7 +180,7 @@ TEST(any_sequence_of_config_maps_is_read_as_it_was_printed)
 			before = last;
 			last = n;
 		}
-		maps = facts_parse_maps(buf_span(&lines));
+		maps = map_copies_parse(buf_span(&lines));
 		assert_int_equal(json_object_size(maps), ROWS(chosen));
 		for (size_t i = 0; i < ROWS(chosen); i++) {
 			snprintf(ns, sizeof(ns), "n%zu", i);
@@ -193,11 +193,11 @@ TEST(any_sequence_of_config_maps_is_read_as_it_was_printed)
 
 TEST(one_namespaces_binary_text_does_not_hide_the_others)
 {
-	json_t *maps = facts_parse_maps(span_str("a T \"\\x01\"\nb T \"x\"\n"));
+	json_t *maps = map_copies_parse(span_str("a T \"\\x01\"\nb T \"x\"\n"));
 
 	assert_string_equal(text_of(maps, "a"), "?");
 	assert_string_equal(text_of(maps, "b"), "x");
 	json_decref(maps);
-	assert_null(facts_parse_maps(span_str("a T\n")));
-	assert_null(facts_parse_maps(span_str("a T \"x\"")));
+	assert_null(map_copies_parse(span_str("a T\n")));
+	assert_null(map_copies_parse(span_str("a T \"x\"")));
 }

@@ -1,4 +1,4 @@
-/* Reads the CA, and what cli/kube/mesh.h leaves out of a cluster. */
+/* Reads the CA, and those objects of a cluster that the rules need. */
 #include "cli/certs/stranded.h"
 #include "cli/certs/unrenewed.h"
 #include "cli/session/others.h"
@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/text.h"
 #include "cli/mesh/doctor/pem_compare.h"
 #include "cli/kube/mesh_commands.h"
 #include "cli/session/session.h"
@@ -101,325 +100,63 @@ static void read_ca(struct facts *f, struct cli_args *a)
 		mesh_unseen(&f->mesh, "the CA's roots, CRLs and settings", &e);
 }
 
-/* ---- ConfigMaps ---- */
-
-/* Hundreds of copies of the CRLs would exceed the limit on kubectl's output, so
- * it prints a text only if it is not one of the last two. */
-#define MAPS(key)                                                              \
-	"--output=go-template={{$a := \"\"}}{{$b := \"\"}}{{range .items}}"    \
-	"{{$t := \"\"}}{{with .data}}{{with index . \"" key "\"}}{{$t = .}}"   \
-	"{{end}}{{end}}{{.metadata.namespace}} "                               \
-	"{{.metadata.creationTimestamp}} {{if eq $t $a}}0{{else if eq $t $b}}" \
-	"1{{else}}{{printf \"%q\" $t}}{{$b = $a}}{{$a = $t}}{{end}}"           \
-	"{{\"\\n\"}}{{end}}"
-
-static struct span take_word(struct span *line)
-{
-	size_t n = 0;
-	struct span word;
-
-	while (n < line->len && line->p[n] != ' ')
-		n++;
-	word = span_of(line->p, n);
-	n += n < line->len;
-	*line = span_of(line->p + n, line->len - n);
-	return word;
-}
-
-/* last: the two texts that a line can refer to. */
-static bool add_map(json_t *maps, struct span line, json_t *last[2])
-{
-	struct span ns = take_word(&line), created = take_word(&line);
-	bool older = span_eq_str(line, "1");
-	char name[64];
-
-	if (line.len == 0 || !text_is_word(ns) ||
-	    !span_copy(name, sizeof(name), ns))
-		return false;
-	if (!older && !span_eq_str(line, "0")) {
-		json_decref(last[1]);
-		last[1] = last[0];
-		last[0] = json_loadb(
-		    (const char *)line.p, line.len, JSON_DECODE_ANY, NULL);
-		if (!json_is_string(last[0])) {
-			json_decref(last[0]);
-			last[0] = json_string("?");
-		}
-	}
-	return json_object_set_new(maps, name,
-		   json_pack("{s:O, s:s%}", "text", last[older], "created",
-		       (const char *)created.p, created.len)) == 0;
-}
-
-json_t *facts_parse_maps(struct span lines)
-{
-	json_t *maps = json_object();
-	json_t *last[2] = {json_string(""), json_string("")};
-	struct span line;
-	bool ok = true;
-
-	while (ok && span_line(&lines, &line))
-		ok = add_map(maps, line, last);
-	json_decref(last[0]);
-	json_decref(last[1]);
-	if (ok && lines.len == 0)
-		return maps;
-	json_decref(maps);
-	return NULL;
-}
-
-/* ---- Lists ---- */
-
-typedef json_t *parse_fn(struct span text);
-
-/* what: its name in mesh.unseen; NULL: a failure is not listed there. */
-static json_t *read_as(struct facts *f, const char *what,
-    const char *const *words, parse_fn *parse)
-{
-	CLEANUP(buf_free) struct buf text = {0};
-	struct err e = {0};
-	json_t *o = NULL;
-
-	if (kubectl_read(&f->mesh.kubectl, words, &text, &e) == E_OK) {
-		o = parse(buf_span(&text));
-		(void)!err_set(&e, E_INVAL, "kubectl's output is malformed");
-	}
-	if (o == NULL && what != NULL)
-		mesh_unseen(&f->mesh, what, &e);
-	return o;
-}
-
-static json_t *parse_text(struct span text)
-{
-	return json_stringn(text.len > 0 ? (const char *)text.p : "", text.len);
-}
-
-static json_t *parse_items(struct span text)
-{
-	json_auto_t *list = NULL;
-
-	if (text.len == 0)
-		return json_array();
-	list = json_loadb((const char *)text.p, text.len, 0, NULL);
-	return json_incref(json_object_get(list, "items"));
-}
-
-/* Lines of a name and, optionally, a JSON object. */
-static json_t *parse_names(struct span text)
-{
-	json_t *names = json_object();
-	struct span line;
-	char name[64];
-
-	while (span_line(&text, &line)) {
-		bool ok = span_copy(name, sizeof(name), take_word(&line));
-		json_t *value = line.len == 0 ? json_true()
-					      : json_loadb((const char *)line.p,
-						    line.len, 0, NULL);
-
-		if (json_object_set_new(names, name, value) != 0 || !ok) {
-			json_decref(names);
-			return NULL;
-		}
-	}
-	return names;
-}
-
-/* "NAME BASE64", or nothing if there is no Secret. */
-static json_t *parse_serving(struct span text)
-{
-	CLEANUP(buf_free) struct buf pem = {0};
-	json_t *o = NULL;
-
-	if (text.len == 0)
-		return json_null();
-	take_word(&text);
-	if (base64_decode(&pem, text, BASE64_STD, NULL) == E_OK)
-		o = parse_text(buf_span(&pem));
-	return o;
-}
-
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
-#define EACH(fields)                                                           \
-	("--output=jsonpath={range .items[*]}" fields "{\"\\n\"}{end}")
-
-/* The API server evaluates the node's selectors. */
-static void read_selected(struct facts *f)
-{
-	const struct config_list *selectors =
-	    &f->node.config.kubernetes_namespace_selectors;
-
-	if (!f->has_chart || selectors->n == 0)
-		return;
-	f->selected = json_object();
-	for (size_t i = 0; i < selectors->n && f->selected != NULL; i++) {
-		json_t *some = read_as(f, "the selected namespaces",
-		    WORDS("namespaces", "--selector", selectors->v[i],
-			EACH("{.metadata.name}")),
-		    parse_names);
-
-		if (json_object_update_new(f->selected, some) != 0) {
-			json_decref(f->selected);
-			f->selected = NULL;
-		}
-	}
-}
+/* ---- The cluster ---- */
 
 static void read_namespaces(struct facts *f)
 {
-	f->namespaces = read_as(f, "namespaces",
-	    WORDS("namespaces", "--field-selector=status.phase=Active",
-		EACH("{.metadata.name} {.metadata.labels}")),
-	    parse_names);
-	if (f->mesh.has_pods)
-		f->ambient = read_as(f, "pods in ambient mode",
-		    WORDS("pods", "--all-namespaces",
-			"--selector=istio.io/dataplane-mode=ambient",
-			EACH("{.metadata.namespace}")),
-		    parse_names);
-	read_selected(f);
-	f->root_maps = read_as(f, "the ConfigMaps " ROOT_MAP,
-	    WORDS("configmaps", "--all-namespaces",
-		("--field-selector=metadata.name=" ROOT_MAP),
-		(MAPS("root-cert.pem"))),
-	    facts_parse_maps);
-	f->crl_maps = read_as(f, "the ConfigMaps " CRL_MAP,
-	    WORDS("configmaps", "--all-namespaces",
-		("--field-selector=metadata.name=" CRL_MAP),
-		(MAPS("ca-crl.pem"))),
-	    facts_parse_maps);
-	if (mesh_mounts_roots(&f->mesh, "ClusterTrustBundle/" ROOT_BUNDLE))
-		f->root_bundle = read_as(f, "the ClusterTrustBundle",
-		    WORDS("clustertrustbundle", ROOT_BUNDLE,
-			"--output=jsonpath={.spec.trustBundle}"),
-		    parse_text);
+	const struct config_list *selectors =
+	    &f->node.config.kubernetes_namespace_selectors;
+	struct mesh *m = &f->mesh;
+
+	f->namespaces = mesh_list_namespaces(m);
+	if (f->has_chart && selectors->n > 0)
+		f->selected = mesh_list_selected(m, selectors);
+	f->root_maps = mesh_read_root_maps(m);
+	f->crl_maps = mesh_read_crl_maps(m);
+	if (mesh_mounts_roots(m, BUNDLE_SOURCE))
+		f->root_bundle = mesh_read_root_bundle(m);
 }
 
 static void read_istio(struct facts *f)
 {
-	f->class_defaults = read_as(f, "the Gateway class defaults",
-	    WORDS("configmaps", ("--selector=" CLASS_LABEL), "--output=json"),
-	    parse_items);
-	f->envoy_filters = read_as(f, "EnvoyFilters",
-	    WORDS("envoyfilters.networking.istio.io", "--all-namespaces",
-		"--output=json"),
-	    parse_items);
-	if (f->mesh.istiods.n > 0)
-		f->peer_authentications = read_as(f, NULL,
-		    WORDS("peerauthentications.security.istio.io",
-			"--all-namespaces", "--output=json"),
-		    parse_items);
-	if (f->mesh.istiods.n > 0)
-		f->destination_rules = read_as(f, NULL,
-		    WORDS("destinationrules.networking.istio.io",
-			"--all-namespaces", "--output=json"),
-		    parse_items);
-	/* kubectl prints only the certificate, so the key stays there. */
-	if (f->mesh.istiods.n > 0)
-		f->serving = read_as(f, "istiod-tls",
-		    WORDS("secret", "istiod-tls",
-			"--output=jsonpath={.metadata.name} {.data.tls\\.crt}"),
-		    parse_serving);
-	else if (f->mesh.is_remote)
-		f->remote_config = read_as(f, "Istio's ConfigMaps",
-		    WORDS("configmaps", "--output=json"), parse_items);
-}
+	struct mesh *m = &f->mesh;
 
-static bool federates(const json_t *filter)
-{
-	char *text = json_dumps(json_object_get(filter, "spec"), JSON_COMPACT);
-	bool does = text != NULL && strstr(text, ":\"FEDERATED\"") != NULL;
-
-	free(text);
-	return does;
+	f->class_defaults = mesh_list_class_defaults(m);
+	f->envoy_filters = mesh_list_envoy_filters(m);
+	if (m->istiods.n > 0) {
+		f->peer_authentications = mesh_list_peer_authentications(m);
+		f->destination_rules = mesh_list_destination_rules(m);
+		f->serving = mesh_read_serving(m);
+	} else if (m->is_remote) {
+		f->remote_configs = mesh_list_configs(m);
+	}
 }
 
 bool facts_may_federate(const struct facts *f, const char *ns)
 {
-	const json_t *filter;
-	size_t i;
-
-	if (ns == NULL ? json_object_size(f->federating) > 0
-		       : json_object_get(f->federating, ns) != NULL)
+	if (ns == NULL ? f->federating.n > 0
+		       : namespace_names_have(f->federating, ns))
 		return true;
 	if (f->mesh.remote_secrets.n == 0)
 		return false;
-	json_array_foreach(f->envoy_filters, i, filter)
-	{
-		const char *scope = output_string(
-		    json_object_get(filter, "metadata"), "namespace");
+	KUBE_EACH(filter, f->envoy_filters) {
+		const char *scope = filter->meta.ns;
 
 		if ((ns == NULL || strcmp(scope, ns) == 0 ||
 			strcmp(scope, f->mesh.kubectl.ns) == 0) &&
-		    federates(filter))
+		    filter->federates)
 			return true;
 	}
 	return false;
 }
 
-/* Where a proxy is a container or, as a native sidecar, an init container. */
-#define IF_PROXY(list)                                                         \
-	"{{range .spec." list "}}{{if eq .name \"istio-proxy\"}}{{$ns}}"       \
-	"{{\"\\n\"}}{{end}}{{end}}"
-#define PROXY_NAMESPACES                                                       \
-	"--output=go-template={{range .items}}{{$ns := "                       \
-	".metadata.namespace}}" IF_PROXY("containers")                         \
-	    IF_PROXY("initContainers") "{{end}}"
-
-/* The namespaces of the proxies that an EnvoyFilter selects, but for waypoints.
- */
-static json_t *read_filtered(struct facts *f, const json_t *filter)
-{
-	const char *key, *ns = output_string(
-			     json_object_get(filter, "metadata"), "namespace");
-	json_t *selector = json_object_get(
-	    json_object_get(filter, "spec"), "workloadSelector");
-	json_t *labels = json_object_get(selector, "labels"), *value;
-	CLEANUP(buf_free) struct buf words = {0};
-	char scope[128] = "--field-selector=";
-
-	if (strcmp(ns, f->mesh.kubectl.ns) != 0)
-		(void)snprintf(scope, sizeof(scope),
-		    "--field-selector=metadata.namespace=%s", ns);
-	buf_add_str(&words,
-	    "--selector=gateway.istio.io/managed!=istio.io-mesh-controller");
-	json_object_foreach(labels, key, value)
-	{
-		buf_printf(&words, ",%s=%s", key, output_string(labels, key));
-	}
-	return !buf_add_u8(&words, 0)
-		   ? NULL
-		   : read_as(f, "the pods that federate",
-			 WORDS("pods", "--all-namespaces", scope,
-			     (const char *)words.p, (PROXY_NAMESPACES)),
-			 parse_names);
-}
-
 static void read_federating(struct facts *f)
 {
-	const json_t *filter;
-	size_t i;
-
-	if (f->envoy_filters != NULL)
-		f->federating = json_object();
-	json_array_foreach(f->envoy_filters, i, filter)
-	{
-		if (federates(filter) && json_object_update_new(f->federating,
-					     read_filtered(f, filter)) != 0) {
-			json_decref(f->federating);
-			f->federating = NULL;
-		}
-	}
+	f->federating = mesh_list_federating(&f->mesh, &f->envoy_filters);
 	if (!facts_may_federate(f, NULL))
 		return;
-	f->policies = read_as(f, "AuthorizationPolicies",
-	    WORDS("authorizationpolicies.security.istio.io", "--all-namespaces",
-		"--output=json"),
-	    parse_items);
-	f->service_entries = read_as(f, "ServiceEntries",
-	    WORDS("serviceentries.networking.istio.io", "--all-namespaces",
-		"--output=json"),
-	    parse_items);
+	f->policies = mesh_list_policies(&f->mesh);
+	f->service_entries = mesh_list_service_entries(&f->mesh);
 }
 
 enum code facts_read(
@@ -449,23 +186,8 @@ void facts_free(struct facts *f)
 	kube_node_close(&f->node);
 	buf_free(&f->roots);
 	buf_free(&f->crls);
-	json_decref(f->namespaces);
-	json_decref(f->ambient);
-	json_decref(f->selected);
-	json_decref(f->root_maps);
-	json_decref(f->crl_maps);
-	json_decref(f->root_bundle);
-	json_decref(f->class_defaults);
-	json_decref(f->envoy_filters);
-	json_decref(f->serving);
-	json_decref(f->remote_config);
-	json_decref(f->peer_authentications);
-	json_decref(f->destination_rules);
 	json_decref(f->stranded);
 	json_decref(f->held_rules);
 	json_decref(f->unrenewed);
 	json_decref(f->domains);
-	json_decref(f->federating);
-	json_decref(f->policies);
-	json_decref(f->service_entries);
 }

@@ -1,6 +1,7 @@
 /* facts.h -- Everything that `quorate doctor` reads, before it is judged.
  *
- * A JSON member is NULL if it could not be read; mesh.unseen then says why.
+ * A JSON member is NULL if it could not be read, and a list is then not `read`;
+ * mesh.unseen says why.
  * The rules must not take that for "there is none". */
 #ifndef QUORATE_CLI_DOCTOR_FACTS_H
 #define QUORATE_CLI_DOCTOR_FACTS_H
@@ -8,12 +9,7 @@
 #include "ca/ca.h"
 #include "cli/answers/node_status.h"
 #include "cli/kube/kube_node.h"
-#include "cli/kube/mesh.h"
-
-#define ROOT_MAP "istio-ca-root-cert"
-#define CRL_MAP "istio-ca-crl"
-#define ROOT_BUNDLE "istio.io:istiod-ca:root-cert"
-#define CLASS_LABEL "gateway.istio.io/defaults-for-class"
+#include "cli/kube/mesh_trust.h"
 
 struct facts {
 	struct mesh mesh;
@@ -31,19 +27,17 @@ struct facts {
 	const struct ca_view *view;
 	struct buf roots, crls; /* PEM */
 
-	json_t *namespaces; /* {NAME: labels} */
-	json_t *ambient;    /* {NAME: true}: has a pod that opts in */
-	json_t *selected;   /* {NAME: true}; NULL: the node has no selectors */
-	/* {NAMESPACE: {text, created}}.  Equal texts are usually one value. */
-	json_t *root_maps, *crl_maps;
-	json_t *root_bundle;    /* the text of the ClusterTrustBundle */
-	json_t *class_defaults; /* the ConfigMaps with CLASS_LABEL */
-	json_t *envoy_filters;  /* those of all namespaces */
-	json_t *serving;       /* the PEM in istiod-tls; JSON null: no Secret */
-	json_t *remote_config; /* in a remote: Istio's ConfigMaps */
+	struct mesh_namespaces namespaces;
+	struct namespace_names selected; /* only if the node has selectors */
+	struct map_copies root_maps, crl_maps;
+	struct pem_object root_bundle, serving;
+	struct class_defaults class_defaults;
+	struct envoy_filters envoy_filters; /* those of all namespaces */
+	struct mesh_configs remote_configs; /* only in a remote */
 
 	/* Only notes depend on these, so mesh.unseen omits a failure. */
-	json_t *peer_authentications, *destination_rules;
+	struct peer_authentications peer_authentications;
+	struct destination_rules destination_rules;
 
 	/* The session's; NULL: the CA could not be read. */
 	const struct node_status *status;
@@ -51,9 +45,10 @@ struct facts {
 	json_t *unrenewed;  /* as unrenewed_add() does */
 	json_t *held_rules; /* as others_held_rules() does */
 	json_t *domains;    /* `federation` of the node's status */
-	json_t *federating; /* {NAMESPACE: true}: has proxies that trust them */
+	struct namespace_names federating; /* have proxies that trust them */
 	/* Read only if facts_may_federate. */
-	json_t *policies, *service_entries;
+	struct authorization_policies policies;
+	struct service_entries service_entries;
 };
 
 /* May a proxy that this cluster configures trust federated domains?  A remote
@@ -66,12 +61,5 @@ bool facts_may_federate(const struct facts *f, const char *ns);
 enum code facts_read(struct facts *f, struct cli_args *a, const char *context,
     struct err *e) MUST_CHECK;
 void facts_free(struct facts *f);
-
-/* Parses what kubectl prints of the ConfigMaps, one a line:
- *	NAMESPACE CREATED "TEXT"    a text, quoted as in JSON
- *	NAMESPACE CREATED 0         the last text that was quoted
- *	NAMESPACE CREATED 1         the one before that
- * A text that is not JSON becomes "?".  NULL: a line is malformed. */
-json_t *facts_parse_maps(struct span lines);
 
 #endif

@@ -19,7 +19,7 @@ static void check_root_mount(struct exam *x, struct proxy *p)
 
 	if (strcmp(source, ROOT_MAP) == 0)
 		maps_check_roots(x, &p->s);
-	else if (strcmp(source, "ClusterTrustBundle/" ROOT_BUNDLE) == 0)
+	else if (strcmp(source, BUNDLE_SOURCE) == 0)
 		maps_check_bundle(x, &p->s);
 	else
 		proxy_fix(x, p,
@@ -36,8 +36,7 @@ static void check_start(struct exam *x, struct proxy *p)
 	static const struct check early = {"started-before-crls",
 	    SEVERITY_PROBLEM, ENFORCED_UNKNOWN, false, "Restart the pods."};
 	const char *running = p->pods->running;
-	const char *created =
-	    output_string(json_object_get(x->f->crl_maps, p->s.ns), "created");
+	const char *created = map_copy_in(x->f->crl_maps, p->s.ns).created;
 
 	if (running[0] != '\0' && strcmp(running, created) < 0)
 		proxy_fix(x, p,
@@ -241,7 +240,7 @@ static void check_ambient(struct exam *x, const char *ns)
  * tag, which could stand for any revision. */
 static void check_injected(struct exam *x, const char *ns, const char *revision)
 {
-	const struct istiod *istiod = mesh_istiod_of(x->m, revision);
+	const struct mesh_istiod *istiod = mesh_istiod_of(x->m, revision);
 	struct subject s = {.kind = "namespace",
 	    .ns = ns,
 	    .name = "",
@@ -262,31 +261,15 @@ static void check_injected(struct exam *x, const char *ns, const char *revision)
 	findings_add(x->r, &s);
 }
 
-/* The label istio-injection overrides istio.io/rev.  NULL: none. */
-static const char *injected_by(const json_t *labels)
-{
-	if (json_object_get(labels, "istio-injection") != NULL)
-		return row_has(labels, "istio-injection", "enabled") ? "default"
-								     : NULL;
-	return json_string_value(json_object_get(labels, "istio.io/rev"));
-}
-
 /* with_sidecars: those whose pods were judged. */
 static void check_namespaces(struct exam *x, const json_t *with_sidecars)
 {
-	const char *ns;
-	json_t *labels;
-
-	json_object_foreach(x->f->namespaces, ns, labels)
-	{
-		const char *revision = injected_by(labels);
-
-		if (row_has(labels, "istio.io/dataplane-mode", "ambient") ||
-		    json_object_get(x->f->ambient, ns) != NULL)
-			check_ambient(x, ns);
-		if (revision != NULL &&
-		    json_object_get(with_sidecars, ns) == NULL)
-			check_injected(x, ns, revision);
+	KUBE_EACH(ns, x->f->namespaces) {
+		if (ns->ambient)
+			check_ambient(x, ns->name);
+		if (ns->injected_by != NULL &&
+		    json_object_get(with_sidecars, ns->name) == NULL)
+			check_injected(x, ns->name, ns->injected_by);
 	}
 }
 

@@ -11,16 +11,14 @@
 
 static json_t *trusting_namespaces(const struct exam *x, const json_t *domain)
 {
-	json_t *list, *value;
-	const char *ns;
+	json_t *list;
 
-	if (x->f->federating == NULL)
+	if (!x->f->federating.read)
 		return json_null();
 	list = json_array();
-	json_object_foreach(x->f->federating, ns, value)
-	{
+	KUBE_EACH(ns, x->f->federating) {
 		if (row_is(domain, "in_sds") &&
-		    json_array_append_new(list, json_string(ns)) != 0)
+		    json_array_append_new(list, json_string(*ns)) != 0)
 			x->r->failed = true;
 	}
 	return list;
@@ -86,128 +84,54 @@ void federation_check_aliases(struct exam *x, const struct mesh_config *config)
 
 /* ---- AuthorizationPolicies ---- */
 
-/* What the fields of a source or the conditions of a rule say of a peer. */
-struct match {
-	bool any_domain; /* one matches identities of every trust domain */
-	bool pinned;     /* one names trust domains */
-};
-
-static const struct {
-	const char *field, *negated, *key;
-	bool has_domain;
-} attributes[] = {
-    {"principals", "notPrincipals", "source.principal", true},
-    {"trustDomains", "notTrustDomains", "source.trustDomain", true},
-    {"namespaces", "notNamespaces", "source.namespace", false},
-    {"serviceAccounts", "notServiceAccounts", "source.serviceAccount", false},
-};
-
-static void note_values(struct match *m, const json_t *values, bool has_domain)
-{
-	bool any = !has_domain;
-
-	if (json_array_size(values) == 0)
-		return;
-	for (size_t i = 0; i < json_array_size(values); i++) {
-		const char *text = json_string_value(json_array_get(values, i));
-
-		any |= text != NULL && text[0] == '*';
-	}
-	m->any_domain |= any;
-	m->pinned |= !any;
-}
-
 /* ALLOW admits who matches all fields; DENY spares who matches any negated one.
  */
-static bool admits_foreign(const json_t *source, const json_t *when, bool deny)
+static bool is_loose(const struct authorization_policy *policy)
 {
-	struct match m = {0};
-
-	for (size_t i = 0; i < sizeof(attributes) / sizeof(*attributes); i++) {
-		note_values(&m,
-		    json_object_get(source,
-			deny ? attributes[i].negated : attributes[i].field),
-		    attributes[i].has_domain);
-		note_values(&m,
-		    json_object_get(output_find(when, "key", attributes[i].key),
-			deny ? "notValues" : "values"),
-		    attributes[i].has_domain);
-	}
-	return m.any_domain && (deny || !m.pinned);
-}
-
-static bool is_loose(const json_t *spec)
-{
-	const json_t *rules = json_object_get(spec, "rules"), *rule;
-	bool deny = row_has(spec, "action", "DENY") ||
-		    row_has(spec, "action", "CUSTOM");
-	size_t i;
-
-	json_array_foreach(rules, i, rule)
-	{
-		const json_t *from = json_object_get(rule, "from");
-
-		for (size_t k = 0; k == 0 || k < json_array_size(from); k++)
-			if (admits_foreign(
-				json_object_get(
-				    json_array_get(from, k), "source"),
-				json_object_get(rule, "when"), deny))
-				return !row_has(spec, "action", "AUDIT");
+	KUBE_EACH(source, policy->sources) {
+		if (policy->action == ACTION_ALLOW &&
+		    source->plain.any_domain && !source->plain.pinned)
+			return true;
+		if (policy->action == ACTION_DENY_OR_CUSTOM &&
+		    source->negated.any_domain)
+			return true;
 	}
 	return false;
 }
 
-static void check_policy(struct exam *x, const json_t *policy)
+static void check_policy(
+    struct exam *x, const struct authorization_policy *policy)
 {
 	static const struct check loose = {"federation-policy",
 	    SEVERITY_PROBLEM, ENFORCED_YES, false,
 	    "Use principals that begin with a trust domain, such as "
 	    "TRUST-DOMAIN/ns/NAMESPACE/*."};
-	const json_t *metadata = json_object_get(policy, "metadata");
-	const char *ns = output_string(metadata, "namespace");
+	const char *ns = policy->meta.ns;
 
 	if ((facts_may_federate(x->f, ns) || is_mesh_wide(x, ns)) &&
-	    is_loose(json_object_get(policy, "spec")))
+	    is_loose(policy))
 		findings_find(x->r, NULL, &loose,
 		    "The AuthorizationPolicy %s/%s admits identities without "
 		    "naming their trust domain, so a federated domain can "
 		    "issue one that matches.",
-		    ns, output_string(metadata, "name"));
+		    ns, policy->meta.name);
 }
 
 /* ---- ServiceEntries ---- */
 
 /* Automatic mTLS expects the subjectAltNames and the endpoints' accounts. */
-static bool takes_any_server(const json_t *spec)
-{
-	const json_t *endpoints = json_object_get(spec, "endpoints"), *one;
-	bool mutual = false;
-	size_t i;
-
-	json_array_foreach(endpoints, i, one)
-	{
-		if (!row_has(one, "serviceAccount", ""))
-			return false;
-		mutual |= row_has(json_object_get(one, "labels"),
-		    "security.istio.io/tlsMode", "istio");
-	}
-	return mutual && row_has(spec, "location", "MESH_INTERNAL") &&
-	       json_array_size(json_object_get(spec, "subjectAltNames")) == 0;
-}
-
-static void check_service_entry(struct exam *x, const json_t *entry)
+static void check_service_entry(
+    struct exam *x, const struct service_entry *entry)
 {
 	static const struct check unnamed = {"federation-server",
 	    SEVERITY_PROBLEM, ENFORCED_YES, false,
 	    "Add the server's SPIFFE ID to its subjectAltNames."};
-	const json_t *metadata = json_object_get(entry, "metadata");
 
-	if (takes_any_server(json_object_get(entry, "spec")))
+	if (entry->mutual && entry->internal && !entry->names_identity)
 		findings_find(x->r, NULL, &unnamed,
 		    "The ServiceEntry %s/%s names no identity, so any workload "
 		    "of a federated domain can pose as its server.",
-		    output_string(metadata, "namespace"),
-		    output_string(metadata, "name"));
+		    entry->meta.ns, entry->meta.name);
 }
 
 /* ---- The whole ---- */
@@ -223,15 +147,15 @@ void federation_check(struct exam *x)
 	    "Give those workloads a sidecar, or use a gateway (" GUIDE ")."};
 	const struct facts *f = x->f;
 
-	for (size_t i = 0; i < json_array_size(f->policies); i++)
-		check_policy(x, json_array_get(f->policies, i));
-	for (size_t i = 0; i < json_array_size(f->service_entries); i++)
-		check_service_entry(x, json_array_get(f->service_entries, i));
+	KUBE_EACH(policy, f->policies)
+		check_policy(x, policy);
+	KUBE_EACH(entry, f->service_entries)
+		check_service_entry(x, entry);
 	if (json_array_size(f->domains) == 0)
 		return;
 	for (size_t i = 0; i < json_array_size(f->domains); i++)
 		check_domain(x, json_array_get(f->domains, i));
-	if (f->federating != NULL && !facts_may_federate(f, NULL))
+	if (f->federating.read && !facts_may_federate(f, NULL))
 		findings_find(x->r, NULL, &unused,
 		    "No proxy of this cluster trusts the federated trust "
 		    "domains.");

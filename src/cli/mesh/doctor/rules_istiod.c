@@ -85,7 +85,7 @@ static void add_list(struct buf *b, const char *option, const struct span *had,
 }
 
 /* The names by which proxies and API servers reach a revision. */
-static json_t *hosts_of(const struct istiod *istiod)
+static json_t *hosts_of(const struct mesh_istiod *istiod)
 {
 	json_t *hosts = json_pack(
 	    "[o]", json_sprintf("%s.%s.svc", istiod->name, istiod->ns));
@@ -202,11 +202,10 @@ static void check_secret(struct exam *x, struct proxy *p, const char *host)
 	const char *fault;
 	struct buf b = {0};
 
-	if (!json_is_string(x->f->serving))
+	if (!x->f->serving.exists.yes)
 		return;
 	fault = faults[pem_compare_serving(
-	    span_str(json_string_value(x->f->serving)), x->roots, host,
-	    x->f->now_s)];
+	    x->f->serving.pem, x->roots, host, x->f->now_s)];
 	if (fault == NULL)
 		return;
 	mesh_command(&b, "quorate status");
@@ -228,7 +227,7 @@ static void check_serving(struct exam *x, struct proxy *p)
 		if (check_profile(x, p, json_string_value(host)))
 			check_secret(x, p, json_string_value(host));
 	}
-	if (json_is_null(x->f->serving))
+	if (x->f->serving.exists.no)
 		report_no_secret(x, p);
 	x->r->failed = x->r->failed || hosts == NULL;
 }
@@ -243,7 +242,8 @@ static const char *trust_domain_of(const struct mesh_config *config)
 }
 
 /* New pods get the image with the tag in the values, whatever istiod runs. */
-static unsigned version_of(const struct exam *x, const struct istiod *istiod)
+static unsigned version_of(
+    const struct exam *x, const struct mesh_istiod *istiod)
 {
 	unsigned own = proxy_version(x, istiod->istio_version);
 	unsigned pods = proxy_version(x, istiod->injector.tag);
@@ -255,14 +255,15 @@ static void note_root_namespace(
     struct exam *x, const struct mesh_config *config)
 {
 	const char *root = config->root_namespace;
-	const json_t *labels = json_object_get(
-	    x->f->namespaces, root[0] != '\0' ? root : x->m->kubectl.ns);
+	const char *name = root[0] != '\0' ? root : x->m->kubectl.ns;
 
 	if (root[0] != '\0')
 		snprintf(
 		    x->root_namespace, sizeof(x->root_namespace), "%s", root);
-	x->root_unseen |=
-	    labels != NULL && !mesh_config_selects(config, labels);
+	KUBE_EACH(ns, x->f->namespaces)
+		if (strcmp(ns->name, name) == 0 &&
+		    !mesh_config_selects(config, ns->labels))
+			x->root_unseen = true;
 }
 
 static void check_settings(struct exam *x, struct proxy *p)
@@ -291,7 +292,7 @@ static void check_settings(struct exam *x, struct proxy *p)
 	check_serving(x, p);
 }
 
-static void check_revision(struct exam *x, const struct istiod *istiod)
+static void check_revision(struct exam *x, const struct mesh_istiod *istiod)
 {
 	static const struct check unreadable = {"unread", SEVERITY_UNKNOWN,
 	    ENFORCED_UNKNOWN, false,
@@ -318,16 +319,14 @@ static void check_revision(struct exam *x, const struct istiod *istiod)
 /* ---- A remote cluster ---- */
 
 /* The primary's istiod reads the remote's trust domain in the remote. */
-static void check_remote_config(struct exam *x, const char *text)
+static void check_remote_config(
+    struct exam *x, const struct mesh_config *config)
 {
 	static const struct check wrong = {"trust-domain", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false,
 	    "Upgrade this cluster's istiod chart with configMap=true and "
 	    "quorate's trust domain as meshConfig.trustDomain. Then restart "
 	    "the primary's istiod."};
-	CLEANUP(kube_pool_free) struct kube_pool pool = {0};
-	const struct mesh_config read = mesh_config_read(&pool, text),
-				 *config = &read;
 
 	if (mesh_config_is_known(config) && x->trust_domain[0] != '\0' &&
 	    strcmp(trust_domain_of(config), x->trust_domain) != 0)
@@ -338,40 +337,21 @@ static void check_remote_config(struct exam *x, const char *text)
 		    trust_domain_of(config), x->trust_domain);
 }
 
-/* Each revision has its own ConfigMap.  NULL: this is none of them. */
-static const char *mesh_config_in(const json_t *map)
-{
-	const json_t *metadata = json_object_get(map, "metadata");
-
-	if (!row_has(metadata, "name", "istio") &&
-	    json_object_get(
-		json_object_get(metadata, "labels"), "istio.io/rev") == NULL)
-		return NULL;
-	return json_string_value(
-	    json_object_get(json_object_get(map, "data"), "mesh"));
-}
-
 static void check_remote(struct exam *x)
 {
 	static const struct check remote = {"remote-cluster", SEVERITY_NOTE,
 	    ENFORCED_YES, false,
 	    "Run this command for the primary cluster too. Istio's settings, "
 	    "Gateway defaults and EnvoyFilters are checked and changed there."};
-	const json_t *map;
-	size_t i, found = 0;
+	static const struct mesh_config unset = {
+	    .state = MESH_CONFIG_EMPTY, .trust_domain = ""};
 
 	findings_find(x->r, NULL, &remote,
 	    "An istiod in another cluster serves this one.");
-	json_array_foreach(x->f->remote_config, i, map)
-	{
-		const char *text = mesh_config_in(map);
-
-		if (text != NULL)
-			check_remote_config(x, text);
-		found += text != NULL;
-	}
-	if (x->f->remote_config != NULL && found == 0)
-		check_remote_config(x, "");
+	KUBE_EACH(config, x->f->remote_configs)
+		check_remote_config(x, config);
+	if (x->f->remote_configs.read && x->f->remote_configs.n == 0)
+		check_remote_config(x, &unset);
 }
 
 void istiod_check_all(struct exam *x)

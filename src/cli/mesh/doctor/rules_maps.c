@@ -105,8 +105,8 @@ static const char *explain(struct buf *b, const struct exam *x, const char *ns)
 		return "The namespace is in the chart's excludeNamespaces. "
 		       "Remove it there, or move its workloads out of the "
 		       "mesh.";
-	if (ns != NULL && x->f->selected != NULL &&
-	    json_object_get(x->f->selected, ns) == NULL) {
+	if (ns != NULL && x->f->selected.read &&
+	    !namespace_names_have(x->f->selected, ns)) {
 		fix_unselected(b, x, ns);
 		return "The namespace matches none of the chart's "
 		       "discoverySelectors. Label it, or add a selector.";
@@ -134,30 +134,24 @@ static void report_fault(struct exam *x, struct subject *s, const char *check,
 
 /* ---- What ---- */
 
-static enum pem_state compare(struct exam *x, const json_t *text, bool crls)
+static enum pem_state compare(struct exam *x, struct pem_object o, bool crls)
 {
 	struct compared *last = crls ? &x->last_crls : &x->last_roots;
-	struct span pem;
 
-	if (!json_is_string(text))
-		return PEM_MISSING;
-	if (text == last->text)
+	if (!o.exists.yes)
+		return o.exists.no ? PEM_MISSING : PEM_UNCOMPARED;
+	if (o.pem.p == last->text)
 		return last->state;
-	pem = span_of(json_string_value(text), json_string_length(text));
-	last->text = text;
-	last->state = crls ? pem_compare_crls(pem, x->crls, x->f->now_s)
-			   : pem_compare_roots(pem, x->roots);
+	last->text = o.pem.p;
+	last->state = crls ? pem_compare_crls(o.pem, x->crls, x->f->now_s)
+			   : pem_compare_roots(o.pem, x->roots);
 	return last->state;
 }
 
 static enum pem_state compare_map(struct exam *x, const char *ns, bool crls)
 {
-	const json_t *maps = crls ? x->f->crl_maps : x->f->root_maps;
-
-	if (maps == NULL)
-		return PEM_UNCOMPARED;
 	return compare(
-	    x, json_object_get(json_object_get(maps, ns), "text"), crls);
+	    x, map_copy_in(crls ? x->f->crl_maps : x->f->root_maps, ns), crls);
 }
 
 void maps_check_roots(struct exam *x, struct subject *s)
@@ -172,9 +166,7 @@ void maps_check_roots(struct exam *x, struct subject *s)
 
 void maps_check_bundle(struct exam *x, struct subject *s)
 {
-	enum pem_state state = x->f->root_bundle == NULL
-				   ? PEM_UNCOMPARED
-				   : compare(x, x->f->root_bundle, false);
+	enum pem_state state = compare(x, x->f->root_bundle, false);
 
 	report_fault(x, s, "root-bundle", "ClusterTrustBundle " ROOT_BUNDLE,
 	    &root_faults[state], NULL);
@@ -198,8 +190,7 @@ void maps_check_ztunnel(struct exam *x, struct subject *s)
 	static const struct check unnumbered = {"ztunnel-crl-number",
 	    SEVERITY_NOTE, ENFORCED_YES, false,
 	    "Before you upgrade Istio, ask that CA for a CRL with a number."};
-	struct span text = span_str(
-	    output_string(json_object_get(x->f->crl_maps, s->ns), "text"));
+	struct span text = map_copy_in(x->f->crl_maps, s->ns).pem;
 	struct err e = {0};
 
 	if (pem_check_for_ztunnel(text, ztunnel_crl_check, &e) != E_OK)

@@ -7,12 +7,11 @@
 #include "cli/kube/mesh_commands.h"
 #include "cli/term/output.h"
 
-#define CRL_DIRECTORY "/var/run/secrets/istio/crl"
 #define ADDRESS_SIZE 600
 
 /* The last text that was compared: most namespaces have the same. */
 struct compared {
-	const json_t *text;
+	const uint8_t *text;
 	enum pem_state state;
 };
 
@@ -27,7 +26,7 @@ struct exam {
 	struct span roots, crls; /* the CA's; empty: not known */
 	struct compared last_roots, last_crls;
 	struct {
-		const json_t *text;
+		const uint8_t *text;
 		json_t *issuers; /* as pem_void_issuers gives them; owned */
 	} last_voided;
 };
@@ -42,9 +41,9 @@ enum origin {
 struct proxy {
 	struct subject s;
 	enum origin origin;
-	const struct istiod *istiod;    /* only OF_ISTIOD */
-	const struct mesh_chart *chart; /* NULL for OF_PODS */
-	const struct workload *pods;    /* only OF_PODS */
+	const struct mesh_istiod *istiod; /* only OF_ISTIOD */
+	const struct mesh_chart *chart;   /* NULL for OF_PODS */
+	const struct workload *pods;      /* only OF_PODS */
 	bool ztunnel;
 	unsigned version; /* 0: not known */
 	const char *trust_domain, *cluster, *cert_provider, *audience;

@@ -112,7 +112,7 @@ static bool has_delegated_ca(const struct exam *x, const char *id)
 /* In a remote cluster it cannot be seen, and is assumed. */
 static bool istiod_signs(const struct exam *x, const struct proxy *p)
 {
-	const struct istiod *istiod = p->istiod;
+	const struct mesh_istiod *istiod = p->istiod;
 
 	if (istiod == NULL)
 		istiod = mesh_istiod_of(x->m, p->origin == OF_PODS

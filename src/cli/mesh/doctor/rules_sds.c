@@ -9,67 +9,37 @@
 
 struct faults {
 	bool no_pings;
-	const char *address;      /* one that is not quorate's; NULL: none */
-	const json_t *roots_read; /* the last value; may be NULL */
+	const char *address;    /* one that is not quorate's; NULL: none */
+	const char *roots_read; /* the last value; may be NULL */
 	bool roots_read_differs;
 };
 
-static bool has_pings(const json_t *args)
+static void check_service(const struct exam *x,
+    const struct filter_service *service, struct faults *out)
 {
-	/* Without the second, gRPC stops after two pings. */
-	return json_object_get(args, "grpc.keepalive_time_ms") != NULL &&
-	       json_object_get(args, "grpc.http2.max_pings_without_data") !=
-		   NULL;
-}
-
-static void check_service(
-    const struct exam *x, const json_t *service, struct faults *out)
-{
-	const char *address = output_string(service, "target_uri");
-	const json_t *args =
-	    json_object_get(json_object_get(service, "channel_args"), "args");
-	const json_t *read = json_object_get(args, "quorate.roots_read");
+	const char *address = service->address, *read = service->roots_read;
 	bool ours = address_is_ours(x, address);
 
-	if (!ours && !row_has(service, "stat_prefix", "quorate"))
+	if (!ours && strcmp(service->stat_prefix, "quorate") != 0)
 		return;
-	out->no_pings = out->no_pings || !has_pings(args);
+	out->no_pings = out->no_pings || !service->has_pings;
 	if (read != NULL) {
 		out->roots_read_differs |= out->roots_read != NULL &&
-					   !json_equal(read, out->roots_read);
+					   strcmp(read, out->roots_read) != 0;
 		out->roots_read = read;
 	}
 	if (!ours && x->f->view != NULL)
 		out->address = address;
 }
 
-/* The JSON parser limits the depth. */
-static void search(const struct exam *x, json_t *o, struct faults *out)
-{
-	const char *key;
-	json_t *value;
-	size_t i;
-
-	json_array_foreach(o, i, value)
-	{
-		search(x, value, out);
-	}
-	json_object_foreach(o, key, value)
-	{
-		if (strcmp(key, "google_grpc") == 0)
-			check_service(x, value, out);
-		else
-			search(x, value, out);
-	}
-}
-
 /* There is a command only if the file's filter replaces this one. */
-static void fix_filter(struct exam *x, json_t *finding, const json_t *metadata)
+static void fix_filter(
+    struct exam *x, json_t *finding, const struct kube_meta *meta)
 {
 	struct buf b = {0};
 
-	if (!row_has(metadata, "name", "quorate-trust") ||
-	    !row_has(metadata, "namespace", ISTIO_NS))
+	if (strcmp(meta->name, "quorate-trust") != 0 ||
+	    strcmp(meta->ns, ISTIO_NS) != 0)
 		return;
 	if (strcmp(x->address, OUR_ADDRESS) == 0)
 		mesh_command(&b,
@@ -83,21 +53,21 @@ static void fix_filter(struct exam *x, json_t *finding, const json_t *metadata)
 	findings_command(x->r, finding, &b);
 }
 
-static void check_filter(struct exam *x, struct subject *s, json_t *filter)
+static void check_filter(
+    struct exam *x, struct subject *s, const struct envoy_filter *filter)
 {
 	static const struct check pings = {"sds-keepalive", SEVERITY_PROBLEM,
 	    ENFORCED_PARTLY, false,
 	    "Give it the channel_args of " OUR_FILTER "."};
 	static const struct check address = {"sds-address", SEVERITY_PROBLEM,
 	    ENFORCED_PARTLY, false, "Set target_uri to quorate's address."};
-	const json_t *metadata = json_object_get(filter, "metadata");
-	const char *ns = output_string(metadata, "namespace");
-	const char *name = output_string(metadata, "name");
+	const char *ns = filter->meta.ns, *name = filter->meta.name;
 	struct faults faults = {0};
 
 	if (s != NULL && strcmp(ns, s->ns) != 0 && !is_mesh_wide(x, ns))
 		return;
-	search(x, json_object_get(filter, "spec"), &faults);
+	KUBE_EACH(service, filter->services)
+		check_service(x, service, &faults);
 	if (faults.no_pings)
 		fix_filter(x,
 		    findings_find(x->r, s, &pings,
@@ -105,7 +75,7 @@ static void check_filter(struct exam *x, struct subject *s, json_t *filter)
 			"If a node's machine dies, Envoy keeps waiting for it "
 			"and misses every revocation.",
 			ns, name),
-		    metadata);
+		    &filter->meta);
 	if (faults.address != NULL)
 		fix_filter(x,
 		    findings_find(x->r, s, &address,
@@ -113,7 +83,7 @@ static void check_filter(struct exam *x, struct subject *s, json_t *filter)
 			"an address of quorate, so Envoy gets no roots or "
 			"CRLs.",
 			ns, name, faults.address),
-		    metadata);
+		    &filter->meta);
 }
 
 /* A note: a filter that was first applied after the rotation differs too. */
@@ -124,7 +94,9 @@ static void check_roots_read(struct exam *x)
 	    "Give all the same new value (docs/how-to/rotate-root.md)."};
 	struct faults faults = {0};
 
-	search(x, x->f->envoy_filters, &faults);
+	KUBE_EACH(filter, x->f->envoy_filters)
+		KUBE_EACH(service, filter->services)
+			check_service(x, service, &faults);
 	if (faults.roots_read_differs)
 		findings_find(x->r, NULL, &differs,
 		    "The EnvoyFilters differ in quorate.roots_read, so some "
@@ -133,13 +105,9 @@ static void check_roots_read(struct exam *x)
 
 void sds_check(struct exam *x, struct subject *s)
 {
-	json_t *filter;
-	size_t i;
-
-	if (s != NULL && x->f->envoy_filters == NULL)
+	if (s != NULL && !x->f->envoy_filters.read)
 		subject_limit(s, ENFORCED_UNKNOWN);
-	json_array_foreach(x->f->envoy_filters, i, filter)
-	{
+	KUBE_EACH(filter, x->f->envoy_filters) {
 		check_filter(x, s, filter);
 	}
 	if (s == NULL)

@@ -76,16 +76,14 @@ static void compare(struct exam *x, struct subject *s, json_t *voided)
 
 void suspended_check_crls(struct exam *x, struct subject *s)
 {
-	const json_t *text =
-	    json_object_get(json_object_get(x->f->crl_maps, s->ns), "text");
+	struct span text = map_copy_in(x->f->crl_maps, s->ns).pem;
 
-	if (x->f->view == NULL || json_string_length(text) == 0)
+	if (x->f->view == NULL || text.len == 0)
 		return;
-	if (text != x->last_voided.text) {
+	if (text.p != x->last_voided.text) {
 		json_decref(x->last_voided.issuers);
-		x->last_voided.text = text;
-		x->last_voided.issuers = pem_void_issuers(
-		    span_of(json_string_value(text), json_string_length(text)));
+		x->last_voided.text = text.p;
+		x->last_voided.issuers = pem_void_issuers(text);
 	}
 	x->r->failed |= x->last_voided.issuers == NULL;
 	compare(x, s, x->last_voided.issuers);

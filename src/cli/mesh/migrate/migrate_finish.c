@@ -188,9 +188,10 @@ static void approval_command(struct buf *b, const struct plan *p)
 static const char *roots_time(
     const struct site *s, const struct workload *workload)
 {
-	bool bundle = strcmp(workload->root_map, PLAN_BUNDLE_SOURCE) == 0;
+	bool bundle = strcmp(workload->root_map, BUNDLE_SOURCE) == 0;
 
-	return output_string(s->roots, bundle ? "" : workload->ns);
+	return bundle ? s->roots.bundle
+		      : root_written_in(&s->roots, workload->ns);
 }
 
 /* A namespace whose proxies do not have the node's roots; NULL. */
@@ -214,9 +215,9 @@ static void handover_command(
 		mesh_command(b,
 		    "delete --ignore-not-found clustertrustbundle "
 		    "%s",
-		    PLAN_ROOT_BUNDLE);
+		    ROOT_BUNDLE);
 	else
-		mesh_command(b, "annotate configmap " PLAN_ROOT_MAP
+		mesh_command(b, "annotate configmap " ROOT_MAP
 				" --field-manager=quorate --overwrite "
 				"quorate.io/migrated=true");
 }

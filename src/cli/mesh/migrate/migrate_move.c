@@ -79,8 +79,8 @@ static bool review_root_sources(const struct plan *p, const struct site *s)
 	KUBE_EACH(one, s->mesh.workloads) {
 		const char *source = one->root_map;
 
-		if (source[0] == '\0' || strcmp(source, PLAN_ROOT_MAP) == 0 ||
-		    strcmp(source, PLAN_BUNDLE_SOURCE) == 0)
+		if (source[0] == '\0' || strcmp(source, ROOT_MAP) == 0 ||
+		    strcmp(source, BUNDLE_SOURCE) == 0)
 			continue;
 		plan_note(p,
 		    "%s in namespace %s of context %s reads its roots from %s, "
@@ -166,7 +166,7 @@ static bool address_review(const struct plan *p)
 			    s->context);
 		if (s->crls_unseen)
 			plan_note(p,
-			    "step 4 needs the ConfigMaps " PLAN_CRL_MAP
+			    "step 4 needs the ConfigMaps " CRL_MAP
 			    " of context %s. Run the plan with the permission "
 			    "to read them",
 			    s->context);
@@ -208,7 +208,7 @@ static void crl_maps_command(struct buf *b, const struct plan *p)
 		json_array_foreach(s->without_crls, i, ns)
 		{
 			plan_kubectl(b, s, json_string_value(ns));
-			mesh_command(b, "create configmap " PLAN_CRL_MAP
+			mesh_command(b, "create configmap " CRL_MAP
 					" --from-literal=ca-crl.pem=");
 		}
 	}

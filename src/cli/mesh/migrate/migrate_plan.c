@@ -106,7 +106,7 @@ void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
 
 /* ---- The mesh ---- */
 
-const char *plan_trust_domain(const struct istiod *istiod)
+const char *plan_trust_domain(const struct mesh_istiod *istiod)
 {
 	const char *name = istiod->trust_domain;
 
@@ -155,9 +155,11 @@ const json_t *plan_others(const struct plan *p)
 
 bool plan_has_taken_over(const struct plan *p, const struct site *s)
 {
-	const char *where = s->uses_bundle ? "" : p->istio_ns;
+	const char *written = s->uses_bundle
+				  ? s->roots.bundle
+				  : root_written_in(&s->roots, p->istio_ns);
 
-	return output_string(s->roots, where)[0] != '\0';
+	return written[0] != '\0';
 }
 
 bool plan_have_proxies_moved(const struct plan *p)

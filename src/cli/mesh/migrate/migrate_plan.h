@@ -8,14 +8,10 @@
 
 #include "cli/kube/kube_node.h"
 #include "cli/kube/mesh_commands.h"
+#include "cli/kube/mesh_trust.h"
 #include "cli/term/output.h"
 
 #define PLAN_REMOTES_MAX 32
-#define PLAN_ROOT_MAP "istio-ca-root-cert"
-#define PLAN_CRL_MAP "istio-ca-crl"
-#define PLAN_ROOT_BUNDLE "istio.io:istiod-ca:root-cert"
-/* The bundle as a workload's root_map names it. */
-#define PLAN_BUNDLE_SOURCE "ClusterTrustBundle/" PLAN_ROOT_BUNDLE
 
 /* A cluster of the mesh. */
 struct site {
@@ -26,17 +22,12 @@ struct site {
 	char name[64];      /* in the trust domain */
 	json_t *ids;        /* texts: Istio's names for it */
 	json_t *namespaces; /* texts: those that need certificates */
-	/* By namespace, or "" for the bundle: when the node wrote the roots
-	 * there, in RFC 3339, or "" if they are another writer's. */
-	json_t *roots;
-	bool uses_bundle;     /* proxies read roots from a ClusterTrustBundle */
-	bool has_old_crls;    /* the old CA publishes CRLs */
-	bool crls_unseen;     /* a read of PLAN_CRL_MAP failed */
-	bool has_deployments; /* false: istio_csrs is unseen */
-	/* Deployments of istio-csr with replicas: {namespace, name, selector}.
-	 */
-	json_t *istio_csrs;
-	/* Texts: the namespaces in which step 4 must create PLAN_CRL_MAP. */
+	struct root_writes roots;
+	bool uses_bundle;  /* proxies read roots from a ClusterTrustBundle */
+	bool has_old_crls; /* the old CA publishes CRLs */
+	bool crls_unseen;  /* a read of CRL_MAP failed */
+	struct istio_csrs istio_csrs;
+	/* Texts: the namespaces in which step 4 must create CRL_MAP. */
 	json_t *without_crls;
 };
 
@@ -90,8 +81,6 @@ void plan_read_trust(struct plan *p);
 
 /* ---- istio-csr ---- */
 
-/* Fills s->istio_csrs and s->has_deployments. */
-void istio_csr_read(const struct plan *p, struct site *s);
 bool istio_csr_runs(const struct plan *p);
 /* Also true if that could not be read. */
 bool istio_csr_may_run(const struct plan *p);
@@ -118,7 +107,7 @@ bool texts_have(const json_t *texts, const char *text);
 /* Unless it is there, or empty. */
 void texts_add(json_t *texts, const char *text);
 
-const char *plan_trust_domain(const struct istiod *istiod);
+const char *plan_trust_domain(const struct mesh_istiod *istiod);
 /* Is that quorate's CA address? */
 bool plan_is_ours(const struct plan *p, const char *ca_address);
 bool plan_istiod_signs(const struct plan *p);

@@ -476,7 +476,7 @@ static bool trust_review(const struct plan *p)
 		plan_note(p,
 		    "a CA has cross-signed quorate's root, but whether it is "
 		    "this mesh's is unknown: no roots were found "
-		    "in " PLAN_ROOT_MAP " of namespace %s",
+		    "in " ROOT_MAP " of namespace %s",
 		    p->istio_ns);
 	else
 		plan_note(p,

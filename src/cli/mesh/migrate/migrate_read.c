@@ -6,7 +6,6 @@
 
 #include "cli/change/everywhere.h"
 #include "cli/mesh/migrate/migrate_plan.h"
-#include "cli/kube/mesh_parts.h"
 #include "cli/session/view.h"
 
 /* ---- One cluster ---- */
@@ -15,23 +14,14 @@
  * ambient pods have none, and a CronJob's pods come and go. */
 static void read_namespaces(struct site *s)
 {
-	static const char *const words[] = {"namespaces",
-	    ("--output=go-template={{range .items}}{{$m := .metadata}}"
-	     "{{range $k, $v := $m.labels}}{{if or (eq $k \"istio.io/rev\") "
-	     "(eq (print $k \"=\" $v) \"istio-injection=enabled\" "
-	     "\"istio.io/dataplane-mode=ambient\")}}{{$m.name}} "
-	     "{{end}}{{end}}{{end}}"),
-	    NULL};
-	char *text = mesh_get_text(&s->mesh, "namespaces", words);
-	char *rest = text, *name;
+	struct kube_texts labeled = mesh_list_labeled(&s->mesh);
 
 	KUBE_EACH(one, s->mesh.workloads)
 		texts_add(s->namespaces, one->ns);
 	KUBE_EACH(one, s->mesh.ztunnels)
 		texts_add(s->namespaces, one->ns);
-	while ((name = strsep(&rest, " \n")) != NULL)
-		texts_add(s->namespaces, name);
-	free(text);
+	KUBE_EACH(name, labeled)
+		texts_add(s->namespaces, *name);
 }
 
 /* The first is the name by which other clusters know it. */
@@ -80,8 +70,6 @@ static void site_free(struct site *s)
 	kube_node_close(&s->node);
 	json_decref(s->ids);
 	json_decref(s->namespaces);
-	json_decref(s->roots);
-	json_decref(s->istio_csrs);
 	json_decref(s->without_crls);
 	memset(s, 0, sizeof(*s));
 }
@@ -98,11 +86,8 @@ static enum code add_site(struct plan *p, const struct cli_args *a,
 		    sizeof(s->context) - 1);
 	s->ids = json_array();
 	s->namespaces = json_array();
-	s->roots = json_object();
-	s->istio_csrs = json_array();
 	s->without_crls = json_array();
-	if (s->ids == NULL || s->namespaces == NULL || s->roots == NULL ||
-	    s->istio_csrs == NULL || s->without_crls == NULL)
+	if (s->ids == NULL || s->namespaces == NULL || s->without_crls == NULL)
 		return err_nomem(e);
 	rc = mesh_read(&s->mesh, s->context, p->istio_ns, e);
 	if (rc != E_OK)
@@ -175,7 +160,7 @@ static enum code refuse_no_istiod(const struct site *s, struct err *e)
 	    m->kubectl.ns);
 	mesh_command(&command,
 	    "kubectl --context %q delete configmap --all-namespaces "
-	    "--field-selector=metadata.name=" PLAN_ROOT_MAP,
+	    "--field-selector=metadata.name=" ROOT_MAP,
 	    s->context);
 	return refuse(e, E_NOTFOUND, text, &command);
 }
@@ -192,13 +177,7 @@ static bool is_external(const struct plan *p)
 /* With this Secret, istiod takes its settings from another cluster. */
 static bool has_config_cluster(struct site *s)
 {
-	static const char *const words[] = {
-	    "secret", "istio-kubeconfig", "--output=name", NULL};
-	char *text = mesh_get_text(&s->mesh, "istio-kubeconfig", words);
-	bool has = text != NULL && text[0] != '\0';
-
-	free(text);
-	return has;
+	return mesh_has_secret(&s->mesh, "istio-kubeconfig").yes;
 }
 
 static enum code check_primary(struct plan *p, struct err *e)
@@ -413,7 +392,7 @@ static void read_view(struct plan *p, struct cli_args *a)
 }
 
 static enum code check_domain(
-    const struct istiod *istiod, const char *ours, struct err *e)
+    const struct mesh_istiod *istiod, const char *ours, struct err *e)
 {
 	const char *theirs = plan_trust_domain(istiod);
 

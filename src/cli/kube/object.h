@@ -1,0 +1,68 @@
+/* object.h -- Objects of Kubernetes and Helm, as typed values.
+ *
+ * The readers take any JSON, and NULL.  A member that is missing or has another
+ * type is "" or false.  Texts borrow from the JSON. */
+#ifndef QUORATE_CLI_KUBE_OBJECT_H
+#define QUORATE_CLI_KUBE_OBJECT_H
+
+#include <jansson.h>
+
+#include "base/buf.h"
+
+struct kube_meta {
+	const char *name, *ns;
+	const char *created;                /* RFC 3339 in UTC */
+	const json_t *labels, *annotations; /* see kube_label() */
+};
+
+struct kube_object {
+	const char *api_version, *kind;
+	struct kube_meta meta;
+	json_t *spec; /* only to compare it with another */
+};
+
+enum pod_phase {
+	POD_PENDING, /* or it is not known */
+	POD_RUNNING,
+	POD_ENDED
+};
+
+struct pod_state {
+	enum pod_phase phase;
+	bool ready, deleting;
+	const char *image;    /* of its first container */
+	const char *revision; /* of its StatefulSet; NULL: not said */
+};
+
+struct stateful_set {
+	struct kube_meta meta;
+	bool has_replicas; /* its spec asks for some */
+	/* The newest; NULL: its controller has not seen the present spec. */
+	const char *revision;
+};
+
+/* What `helm status` prints. */
+struct helm_release {
+	const char *state; /* Helm's word */
+	bool deployed, pending;
+	const char *manifest;
+	json_t *values; /* those that it was given; may be NULL */
+};
+
+struct kube_meta kube_meta_read(const json_t *metadata);
+struct kube_object kube_object_read(const json_t *o);
+struct pod_state pod_state_read(const json_t *o);
+struct stateful_set stateful_set_read(const json_t *o);
+struct helm_release helm_release_read(const json_t *o);
+
+/* NULL: the object has none of that key. */
+const char *kube_label(const struct kube_meta *meta, const char *key);
+const char *kube_annotation(const struct kube_meta *meta, const char *key);
+
+/* Has the Secret an entry of that key that is not empty? */
+bool kube_secret_has(const json_t *secret, const char *key);
+/* Decodes that entry.  Errors: as json_base64_take(). */
+enum code kube_secret_take(const json_t *secret, const char *key,
+    struct buf *out, struct err *e) MUST_CHECK;
+
+#endif
