@@ -4,7 +4,7 @@
 #include "cli/foreign/plan.h"
 
 #include "cli/kube/mesh.h"
-#include "json/json.h"
+#include "cli/kube/object.h"
 #include "pki/pki.h"
 
 /* The keys of the Secret.  istiod takes the first layout whose `cert` is there,
@@ -26,10 +26,7 @@ struct secret {
 
 static bool has(const struct secret *s, const char *key)
 {
-	const json_t *data = json_object_get(s->object, "data");
-
-	return key != NULL &&
-	       json_string_length(json_object_get(data, key)) > 0;
+	return key != NULL && kube_secret_has(s->object, key);
 }
 
 /* A key that is missing or empty adds nothing. */
@@ -43,8 +40,7 @@ static enum code read_part(
 	if (!has(s, key))
 		return E_OK;
 	snprintf(name, sizeof(name), "%s/%s", s->name, key);
-	rc = json_base64_take(
-	    json_object_get(s->object, "data"), key, &bytes, e);
+	rc = kube_secret_take(s->object, key, &bytes, e);
 	return rc == E_OK ? certfile_parse(f, name, buf_span(&bytes), e)
 			  : err_wrap(e, rc, "%s", name);
 }

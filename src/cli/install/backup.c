@@ -50,8 +50,7 @@ static enum code has_root(
 
 	*has =
 	    rc == E_OK &&
-	    json_base64_take(json_object_get(secret, "data"), "root.pem", &pem,
-		NULL) == E_OK &&
+	    kube_secret_take(secret, "root.pem", &pem, NULL) == E_OK &&
 	    pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, NULL) == E_OK &&
 	    span_eq(buf_span(&der), root);
 	return rc;

@@ -44,12 +44,13 @@ static enum code keep_from_pruning(struct install *in, const struct site *s,
 	CLEANUP(buf_free) struct buf text = {0};
 	enum code rc = kubectl_read(k, words, &text, e);
 	json_auto_t *live = json_loadb((const char *)text.p, text.len, 0, NULL);
+	const struct kube_meta meta = kube_meta_read(live);
 	const char *annotation;
 
 	if (rc == E_OK && live == NULL)
 		rc = err_set(e, E_UNAVAILABLE, "kubectl get %s %s: not JSON",
 		    kind, name);
-	annotation = objects_lacking_annotation(live);
+	annotation = objects_lacking_annotation(&meta);
 	if (rc == E_OK && annotation != NULL &&
 	    install_do(in,
 		"%s: keep the GitOps controller from pruning the %s %s",
@@ -61,10 +62,8 @@ static enum code keep_from_pruning(struct install *in, const struct site *s,
 static enum code create_missing(
     struct install *in, struct site *s, json_t *object, struct err *e)
 {
-	const json_t *metadata = json_object_get(object, "metadata");
-	const char *kind = output_string(object, "kind");
-	const char *name = output_string(metadata, "name");
-	const char *ns = output_string(metadata, "namespace");
+	const struct kube_object o = kube_object_read(object);
+	const char *kind = o.kind, *name = o.meta.name, *ns = o.meta.ns;
 	const struct kubectl k = {
 	    s->n->context, ns[0] != '\0' ? ns : DOMAIN_NAMESPACE};
 	bool is = false;

@@ -37,23 +37,13 @@ static enum code read_release(struct site *s, json_t **release, struct err *e)
 	return rc;
 }
 
-static const char *state_of(const json_t *release)
-{
-	return output_string(json_object_get(release, "info"), "status");
-}
-
-static bool is_pending(const json_t *release)
-{
-	return strncmp(state_of(release), "pending", strlen("pending")) == 0;
-}
-
 /* The Helm of a run that was killed may still be at work. */
 static enum code await_release(
     struct install *in, struct site *s, json_t **release, struct err *e)
 {
 	enum code rc = read_release(s, release, e);
 
-	if (rc != E_OK || in->dry || !is_pending(*release))
+	if (rc != E_OK || in->dry || !helm_release_read(*release).pending)
 		return rc;
 	WAIT_LOOP(w, .what = "another run of Helm",
 	    .limit_ms = HELM_PATIENCE_MS, .pause_ms = 1000) {
@@ -61,7 +51,7 @@ static enum code await_release(
 		*release = NULL;
 		if ((rc = read_release(s, release, e)) == E_OK)
 			rc = site_open(in, s, e);
-		if (rc != E_OK || !is_pending(*release))
+		if (rc != E_OK || !helm_release_read(*release).pending)
 			break;
 	}
 	return rc;
@@ -126,7 +116,8 @@ static enum code compare_versions(
 	char path[PATH_MAX];
 	CLEANUP(buf_free) struct buf text = {0};
 	json_auto_t *map = NULL, *chart = NULL;
-	const char *wanted = QUORATE_VERSION;
+	const char *wanted = QUORATE_VERSION, *runs;
+	struct kube_meta meta;
 	enum code rc = install_rendered(in, "chart", "Chart.yaml", path, e);
 
 	if (rc == E_OK &&
@@ -137,11 +128,9 @@ static enum code compare_versions(
 	if (rc == E_OK)
 		rc = kubectl_get(
 		    &s->kubectl, "configmap", DOMAIN_RELEASE, &map, e);
-	*same =
-	    strcmp(wanted,
-		output_string(
-		    json_object_get(json_object_get(map, "metadata"), "labels"),
-		    "app.kubernetes.io/version")) == 0;
+	meta = kube_object_read(map).meta;
+	runs = kube_label(&meta, "app.kubernetes.io/version");
+	*same = strcmp(wanted, runs != NULL ? runs : "") == 0;
 	return rc;
 }
 
@@ -240,24 +229,22 @@ static bool serves_standby(const struct site *s)
 }
 
 /* A value that the release omits has the chart's default. */
-static bool has_values(const json_t *release, json_t *values)
+static bool has_values(const struct helm_release *release, json_t *values)
 {
 	json_auto_t *all =
 	    yaml_json(install_deployed("helm/quorate/", "values.yaml"));
-	json_t *config = json_object_get(release, "config");
 
-	return json_object_update_recursive(all, config) == 0 &&
+	return json_object_update_recursive(all, release->values) == 0 &&
 	       objects_contain(all, values);
 }
 
 /* Has someone deleted an object of the release? */
-static enum code has_objects(
-    const struct site *s, const json_t *release, bool *has, struct err *e)
+static enum code has_objects(const struct site *s,
+    const struct helm_release *release, bool *has, struct err *e)
 {
 	CLEANUP(kubectl_process_free)
 	struct kubectl_process p = {
-	    .input = span_str(output_string(release, "manifest")),
-	    .input_as_file = true};
+	    .input = span_str(release->manifest), .input_as_file = true};
 	enum code rc = kubectl_process_run(&p,
 	    (const char *const[]){"kubectl", "--context", s->n->context, "get",
 		"--filename", KUBECTL_INPUT_PATH, "--output=name", NULL},
@@ -278,7 +265,7 @@ enum code install_next_values(struct install *in, struct site *s,
 	CLEANUP(buf_free) struct buf dropped = {0};
 
 	*next = stated_values_next(
-	    json_object_get(release, "config"), values, given, &dropped);
+	    helm_release_read(release).values, values, given, &dropped);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "cluster %s", s->n->name);
 	return *next != NULL ? E_OK : err_nomem(e);
@@ -287,23 +274,23 @@ enum code install_next_values(struct install *in, struct site *s,
 enum code install_chart(
     struct install *in, struct site *s, json_t *values, struct err *e)
 {
-	json_auto_t *release = NULL;
-	enum code rc = await_release(in, s, &release, e);
-	const char *state = state_of(release);
-	bool deployed = strcmp(state, "deployed") == 0 && s->has_chart;
+	json_auto_t *status = NULL;
+	enum code rc = await_release(in, s, &status, e);
+	const struct helm_release release = helm_release_read(status);
+	bool deployed = release.deployed && s->has_chart;
 	bool whole = false;
 	CLEANUP(buf_free) struct buf dropped = {0};
 	json_auto_t *given = objects_given_values(in->f, s->n);
-	json_auto_t *next = stated_values_next(
-	    json_object_get(release, "config"), values, given, &dropped);
+	json_auto_t *next =
+	    stated_values_next(release.values, values, given, &dropped);
 
 	if (rc == E_OK && (next == NULL || dropped.failed))
 		rc = err_nomem(e);
 	if (rc == E_OK && deployed)
-		rc = has_objects(s, release, &whole, e);
+		rc = has_objects(s, &release, &whole, e);
 	if (rc != E_OK) {
 		(void)err_wrap(e, rc, "cluster %s", s->n->name);
-	} else if (is_pending(release)) {
+	} else if (release.pending) {
 		install_say(in, STEP_ASK,
 		    "Helm is changing the release in %s, or was killed while "
 		    "it did; in that case, delete its record of the "
@@ -313,11 +300,11 @@ enum code install_chart(
 		    "kubectl --context %s --namespace " DOMAIN_NAMESPACE
 		    " delete secret --selector owner=helm,name=" DOMAIN_RELEASE
 		    ",status=%s",
-		    SHELL_WORD(s->n->context), SHELL_WORD(state));
+		    SHELL_WORD(s->n->context), SHELL_WORD(release.state));
 		in->halted = true;
 	} else if (deployed &&
 		   (serves_standby(s) || (whole && dropped.len == 0 &&
-					     has_values(release, values)))) {
+					     has_values(&release, values)))) {
 		install_say(in, STEP_DONE, "%s has the chart", s->n->name);
 	} else if (dropped.len > 0 && in->founded &&
 		   !cli_flag(in->a, "--drop-values")) {

@@ -9,6 +9,7 @@
 #include "cli/domain/compare.h"
 #include "cli/kube/kube_node.h"
 #include "cli/kube/mesh.h"
+#include "cli/kube/object.h"
 
 enum step_state {
 	STEP_DONE,

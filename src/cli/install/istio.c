@@ -84,8 +84,8 @@ static enum code has_object(
 {
 	static const char *const defaults[] = {
 	    "configmaps", CLASS_DEFAULTS, "--output=name", NULL};
-	const char *version = output_string(object, "apiVersion");
-	const char *kind = output_string(object, "kind");
+	const struct kube_object ours = kube_object_read(object);
+	const char *version = ours.api_version, *kind = ours.kind;
 	struct buf text = {0};
 	json_auto_t *there = NULL;
 	char type[128];
@@ -99,11 +99,9 @@ static enum code has_object(
 	}
 	(void)snprintf(type, sizeof(type), "%s.%.*s", kind,
 	    (int)strcspn(version, "/"), version);
-	rc = kubectl_get(k, type,
-	    output_string(json_object_get(object, "metadata"), "name"), &there,
-	    e);
-	*has = rc == E_OK && objects_contain(json_object_get(there, "spec"),
-				 json_object_get(object, "spec"));
+	rc = kubectl_get(k, type, ours.meta.name, &there, e);
+	*has = rc == E_OK &&
+	       objects_contain(kube_object_read(there).spec, ours.spec);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 

@@ -153,23 +153,18 @@ static json_t *kept(const char *kind, const char *ns, const char *name)
 	    ARGO_OPTIONS, ARGO_KEEP);
 }
 
-static bool has(const json_t *metadata, const char *part, const char *key)
-{
-	return json_object_get(json_object_get(metadata, part), key) != NULL;
-}
-
 /* Argo CD tracks by annotation, or before version 3 by label. */
-const char *objects_lacking_annotation(const json_t *metadata)
+const char *objects_lacking_annotation(const struct kube_meta *live)
 {
 	bool by_flux =
-	    has(metadata, "labels", "kustomize.toolkit.fluxcd.io/name");
+	    kube_label(live, "kustomize.toolkit.fluxcd.io/name") != NULL;
 	bool by_argo =
-	    has(metadata, "annotations", "argocd.argoproj.io/tracking-id") ||
-	    has(metadata, "labels", "app.kubernetes.io/instance");
+	    kube_annotation(live, "argocd.argoproj.io/tracking-id") != NULL ||
+	    kube_label(live, "app.kubernetes.io/instance") != NULL;
 
-	if (by_flux && !has(metadata, "annotations", FLUX_PRUNE))
+	if (by_flux && kube_annotation(live, FLUX_PRUNE) == NULL)
 		return FLUX_PRUNE "=disabled";
-	if (by_argo && !by_flux && !has(metadata, "annotations", ARGO_OPTIONS))
+	if (by_argo && !by_flux && kube_annotation(live, ARGO_OPTIONS) == NULL)
 		return ARGO_OPTIONS "=" ARGO_KEEP;
 	return NULL;
 }

@@ -6,6 +6,7 @@
 #define QUORATE_CLI_INSTALL_OBJECTS_H
 
 #include "cli/domain/file.h"
+#include "cli/kube/object.h"
 
 #define OBJECTS_SEAL_SECRET "quorate-seal"
 #define OBJECTS_CA_ADDRESS DOMAIN_RELEASE "." DOMAIN_NAMESPACE ".svc:8443"
@@ -27,7 +28,7 @@ json_t *objects_base(const struct domain_file *f, const struct domain_node *n);
 json_t *objects_own_namespace(void);
 /* KEY=VALUE of the annotation without which the GitOps controller that has
  * synced a live object may prune it; or NULL. */
-const char *objects_lacking_annotation(const json_t *metadata);
+const char *objects_lacking_annotation(const struct kube_meta *live);
 /* Flux's HelmRelease for the chart. */
 json_t *objects_helm_release(
     const struct domain_file *f, const struct domain_node *n);

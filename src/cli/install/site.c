@@ -76,18 +76,10 @@ enum code site_open(struct install *in, struct site *s, struct err *e)
 	    in->f->trust_domain, s->n->name);
 }
 
-static bool is_of_newest_revision(const json_t *pod, const json_t *set)
+static bool is_of_newest_revision(struct pod_state pod, struct stateful_set set)
 {
-	const json_t *metadata = json_object_get(pod, "metadata");
-	const json_t *status = json_object_get(set, "status");
-
-	return json_object_get(metadata, "deletionTimestamp") == NULL &&
-	       json_equal(json_object_get(status, "observedGeneration"),
-		   json_object_get(
-		       json_object_get(set, "metadata"), "generation")) &&
-	       json_equal(json_object_get(status, "updateRevision"),
-		   json_object_get(json_object_get(metadata, "labels"),
-		       "controller-revision-hash"));
+	return !pod.deleting && pod.revision != NULL && set.revision != NULL &&
+	       strcmp(pod.revision, set.revision) == 0;
 }
 
 enum code site_is_settled(const struct site *s, bool *is, struct err *e)
@@ -101,7 +93,7 @@ enum code site_is_settled(const struct site *s, bool *is, struct err *e)
 		 e)) == E_OK &&
 	    (rc = kubectl_get(
 		 &s->kubectl, "pod", DOMAIN_RELEASE "-0", &pod, e)) == E_OK &&
-	    is_of_newest_revision(pod, set))
+	    is_of_newest_revision(pod_state_read(pod), stateful_set_read(set)))
 		rc = kube_node_ready(&s->node, is, e);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }

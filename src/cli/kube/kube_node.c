@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cli/kube/join_request.h"
+#include "cli/kube/object.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "cli/term/wait.h"
@@ -36,21 +37,13 @@ enum code kube_node_ready(const struct kube_node *k, bool *ready, struct err *e)
 {
 	char name[300];
 	json_auto_t *pod = NULL;
-	json_t *list, *one;
 	enum code rc;
-	size_t i;
 
 	snprintf(name, sizeof(name), "%s-0", k->release);
 	*ready = false;
 	if ((rc = kubectl_get(&k->kubectl, "pod", name, &pod, e)) != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
-	list = json_object_get(json_object_get(pod, "status"), "conditions");
-	json_array_foreach(list, i, one)
-	{
-		if (strcmp(output_string(one, "type"), "Ready") == 0)
-			*ready =
-			    strcmp(output_string(one, "status"), "True") == 0;
-	}
+	*ready = pod_state_read(pod).ready;
 	return E_OK;
 }
 

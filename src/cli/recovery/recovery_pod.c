@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/kube/mesh_commands.h"
+#include "cli/kube/object.h"
 #include "cli/recovery/disk.h"
 #include "cli/recovery/quota.h"
 #include "cli/term/output.h"
@@ -132,20 +133,16 @@ static enum code wait_gone(
 }
 
 /* E_STALE: it is pending. */
-static enum code check_running(const json_t *pod, struct err *e)
+static enum code check_running(struct pod_state pod, struct err *e)
 {
-	const char *phase =
-	    output_string(json_object_get(pod, "status"), "phase");
-
-	if (strcmp(phase, "Running") == 0)
+	if (pod.phase == POD_RUNNING)
 		return E_OK;
-	if (strcmp(phase, "Failed") != 0 && strcmp(phase, "Succeeded") != 0)
+	if (pod.phase == POD_PENDING)
 		return E_STALE;
 	return err_set(e, E_UNSUPPORTED,
 	    "the recovery pod ended at once: it needs an image of quorate "
 	    "1.1.0 or later, and has %s; upgrade the Helm release first",
-	    output_string(
-		json_array_get(member(pod, "spec", "containers"), 0), "image"));
+	    pod.image);
 }
 
 static enum code wait_running(
@@ -156,7 +153,7 @@ static enum code wait_running(
 		enum code rc = kubectl_get(&k->kubectl, "pod", name, &pod, e);
 
 		if (rc == E_OK)
-			rc = check_running(pod, e);
+			rc = check_running(pod_state_read(pod), e);
 		if (rc != E_STALE)
 			return rc;
 	}
@@ -189,11 +186,6 @@ static enum code remove_pod(const struct kube_node *k, struct err *e)
 	return rc == E_OK ? wait_gone(k, name, e) : rc;
 }
 
-static bool has_replicas(const json_t *set)
-{
-	return json_integer_value(member(set, "spec", "replicas")) != 0;
-}
-
 /* kubectl also fails if only the reply is lost, so the StatefulSet decides. */
 static enum code scale(const struct kube_node *k, bool up, struct err *e)
 {
@@ -210,7 +202,7 @@ static enum code scale(const struct kube_node *k, bool up, struct err *e)
 	if (rc == E_OK || kubectl_get(&k->kubectl, "statefulset", k->release,
 			      &set, &why) != E_OK)
 		return rc;
-	if (has_replicas(set) == up)
+	if (stateful_set_read(set).has_replicas == up)
 		rc = E_OK;
 	return rc;
 }
@@ -221,7 +213,7 @@ static enum code stop_node(const struct kube_node *k, const json_t *set,
 	char name[NAME_MAX_LEN];
 	enum code rc = E_OK;
 
-	if (has_replicas(set)) {
+	if (stateful_set_read(set).has_replicas) {
 		(void)fprintf(err,
 		    "Stopping the node of cluster %s. If this command is "
 		    "interrupted, run it again to start the node.\n",
@@ -263,8 +255,9 @@ static enum code start(const struct kube_node *k, const json_t *set,
 
 static bool is_stopped_by_us(const json_t *set)
 {
-	return json_object_get(
-		   member(set, "metadata", "annotations"), STOPPED) != NULL;
+	const struct kube_meta meta = stateful_set_read(set).meta;
+
+	return kube_annotation(&meta, STOPPED) != NULL;
 }
 
 enum code recovery_pod_start(const struct kube_node *k, bool makes_keys,
