@@ -61,10 +61,8 @@ static enum code install(struct cli_args *a, struct err *e)
 	static const char *const others[] = {
 	    "--prune", "--in-parts", "--all-parts", NULL};
 	static char dir[PATH_MAX]; /* a keeps it */
-	struct install in = {.a = a,
-	    .dir = dir,
-	    .dry = cli_flag(a, "--dry-run"),
-	    .plan = json_array()};
+	struct install in = {
+	    .a = a, .dir = dir, .dry = cli_flag(a, "--dry-run")};
 	enum code rc = refuse_options(
 	    a, others, "not for a file that has a trust-domain", e);
 
@@ -81,7 +79,7 @@ static enum code install(struct cli_args *a, struct err *e)
 	}
 	founding_free(in.founding);
 	sites_free(&in);
-	json_decref(in.plan);
+	install_plan_free(&in);
 	domain_file_free(in.f);
 	return rc;
 }

@@ -19,6 +19,15 @@ enum step_state {
 	STEP_LATER
 };
 
+/* What a step has reported.  It owns `text` and `next`, which are UTF-8. */
+struct plan_row {
+	const char *step;
+	enum step_state state;
+	bool changed; /* this run has done it */
+	char *text;
+	char *next; /* a command to paste; or NULL */
+};
+
 /* A node of the file, and its cluster. */
 struct site {
 	const struct domain_node *n;
@@ -46,7 +55,8 @@ struct install {
 	struct err unreached;      /* why, if it exists */
 	struct founding *founding; /* founding.h */
 
-	json_t *plan;        /* rows of {step, state, text, next?} */
+	struct plan_row *plan;
+	size_t plan_n, plan_cap;
 	const char *step;    /* the name of the one that runs */
 	bool next_is_apply;  /* a row already says how to run this again */
 	bool halted, failed; /* failed: memory ran out */
@@ -70,6 +80,7 @@ void install_next(struct install *in, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void install_next_apply(struct install *in, const char *options);
 /* Prints the plan or the result, and sets the exit status. */
 enum code install_report(struct install *in, struct err *e) MUST_CHECK;
+void install_plan_free(struct install *in);
 
 /* ---- site.c ---- */
 

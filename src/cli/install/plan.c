@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/list.h"
 #include "cli/install/install.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
@@ -19,11 +20,10 @@ static const char *const states[] = {[STEP_DONE] = "done",
     [STEP_LATER] = "later"};
 
 /* A cluster's or a node's words may be any bytes. */
-static json_t *text_of(const char *fmt, va_list ap) PRINTF_LIKE(1, 0);
-static json_t *text_of(const char *fmt, va_list ap)
+static char *text_of(const char *fmt, va_list ap) PRINTF_LIKE(1, 0);
+static char *text_of(const char *fmt, va_list ap)
 {
 	char *raw = NULL, *clean = NULL;
-	json_t *text = NULL;
 	size_t len = 0;
 	FILE *f;
 
@@ -31,24 +31,37 @@ static json_t *text_of(const char *fmt, va_list ap)
 		return NULL;
 	if ((f = open_memstream(&clean, &len)) != NULL) {
 		output_text(f, raw);
-		if (fclose(f) == 0)
-			text = json_string(clean);
+		if (fclose(f) != 0) {
+			free(clean);
+			clean = NULL;
+		}
 	}
 	free(raw);
-	free(clean);
-	return text;
+	return clean;
 }
 
-static void add_row(struct install *in, enum step_state state, json_t *text)
+/* It takes over the text, which is NULL if memory ran out. */
+static void add_row(struct install *in, enum step_state state, char *text)
 {
-	in->failed |= json_array_append_new(in->plan,
-			  json_pack("{s:s, s:s, s:o}", "step", in->step,
-			      "state", states[state], "text", text)) != 0;
+	struct plan_row *rows =
+	    text == NULL
+		? NULL
+		: list_grow(in->plan, in->plan_n, &in->plan_cap, sizeof(*rows));
+
+	if (rows == NULL) {
+		free(text);
+		in->failed = true;
+		return;
+	}
+	in->plan = rows;
+	rows[in->plan_n++] =
+	    (struct plan_row){.step = in->step, .state = state, .text = text};
 }
 
-static json_t *last_row(const struct install *in)
+/* NULL: memory ran out before there was one. */
+static struct plan_row *last_row(const struct install *in)
 {
-	return json_array_get(in->plan, json_array_size(in->plan) - 1);
+	return in->plan_n > 0 ? &in->plan[in->plan_n - 1] : NULL;
 }
 
 void install_say(
@@ -63,6 +76,7 @@ void install_say(
 
 bool install_do(struct install *in, const char *fmt, ...)
 {
+	struct plan_row *row;
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -70,32 +84,36 @@ bool install_do(struct install *in, const char *fmt, ...)
 	va_end(ap);
 	if (in->dry)
 		return false;
-	in->failed |=
-	    json_object_set_new(last_row(in), "changed", json_true()) != 0;
+	if ((row = last_row(in)) != NULL)
+		row->changed = true;
 	terminal_waited();
-	(void)fprintf(
-	    in->a->err, "==> %s\n", output_string(last_row(in), "text"));
+	(void)fprintf(in->a->err, "==> %s\n", row != NULL ? row->text : "");
 	(void)fflush(in->a->err);
 	return true;
 }
 
 void install_not_done(struct install *in)
 {
-	json_t *row = last_row(in);
+	struct plan_row *row = last_row(in);
 
-	(void)json_object_del(row, "changed");
-	in->failed |= json_object_set_new(
-			  row, "state", json_string(states[STEP_DO])) != 0;
+	if (row == NULL)
+		return;
+	row->changed = false;
+	row->state = STEP_DO;
 }
 
 void install_next(struct install *in, const char *fmt, ...)
 {
+	struct plan_row *row = last_row(in);
 	va_list ap;
 
+	if (row == NULL)
+		return;
+	free(row->next);
 	va_start(ap, fmt);
-	in->failed |=
-	    json_object_set_new(last_row(in), "next", text_of(fmt, ap)) != 0;
+	row->next = text_of(fmt, ap);
 	va_end(ap);
+	in->failed |= row->next == NULL;
 }
 
 void install_next_apply(struct install *in, const char *options)
@@ -105,39 +123,63 @@ void install_next_apply(struct install *in, const char *options)
 	in->next_is_apply = true;
 }
 
-/* ---- Printing ---- */
-
-static bool is_in(const json_t *row, enum step_state state)
+void install_plan_free(struct install *in)
 {
-	return strcmp(output_string(row, "state"), states[state]) == 0;
+	for (size_t i = 0; i < in->plan_n; i++) {
+		free(in->plan[i].text);
+		free(in->plan[i].next);
+	}
+	free(in->plan);
 }
+
+/* ---- Printing ---- */
 
 static bool has(const struct install *in, enum step_state state)
 {
-	return output_find(in->plan, "state", states[state]) != NULL;
-}
-
-static bool has_changed(const struct install *in)
-{
-	for (size_t i = 0; i < json_array_size(in->plan); i++)
-		if (json_object_get(json_array_get(in->plan, i), "changed"))
+	for (size_t i = 0; i < in->plan_n; i++)
+		if (in->plan[i].state == state)
 			return true;
 	return false;
 }
 
-static void print_row(FILE *f, const char *label, const json_t *row)
+static bool has_changed(const struct install *in)
 {
-	const char *next = output_string(row, "next");
+	for (size_t i = 0; i < in->plan_n; i++)
+		if (in->plan[i].changed)
+			return true;
+	return false;
+}
+
+/* NULL: out of memory. */
+static json_t *plan_json(const struct install *in)
+{
+	json_auto_t *all = json_array();
+
+	for (size_t i = 0; i < in->plan_n; i++) {
+		const struct plan_row *row = &in->plan[i];
+		json_t *o = json_pack("{s:s, s:s, s:s, s:o*, s:s*}", "step",
+		    row->step, "state", states[row->state], "text", row->text,
+		    "changed", row->changed ? json_true() : NULL, "next",
+		    row->next);
+
+		if (json_array_append_new(all, o) != 0)
+			return NULL;
+	}
+	return json_incref(all);
+}
+
+static void print_row(FILE *f, const char *label, const struct plan_row *row)
+{
 	size_t indent = strlen(label);
 
 	(void)fputs(label, f);
 	if (terminal_is(f))
-		terminal_wrap(f, indent, indent, output_string(row, "text"));
+		terminal_wrap(f, indent, indent, row->text);
 	else
-		(void)fputs(output_string(row, "text"), f);
+		(void)fputs(row->text, f);
 	(void)fputc('\n', f);
-	if (next[0] != '\0')
-		(void)fprintf(f, "%*s  %s\n", (int)indent, "", next);
+	if (row->next != NULL)
+		(void)fprintf(f, "%*s  %s\n", (int)indent, "", row->next);
 }
 
 static json_t *costs_of(const struct domain_file *f)
@@ -161,11 +203,11 @@ static void print_plan(const struct install *in, const json_t *costs)
 	char label[16];
 
 	(void)fputc('\n', f);
-	for (size_t i = 0; i < json_array_size(in->plan); i++) {
-		const json_t *row = json_array_get(in->plan, i);
+	for (size_t i = 0; i < in->plan_n; i++) {
+		const struct plan_row *row = &in->plan[i];
 
-		(void)snprintf(label, sizeof(label), "  %-8s",
-		    output_string(row, "state"));
+		(void)snprintf(
+		    label, sizeof(label), "  %-8s", states[row->state]);
 		print_row(f, label, row);
 	}
 	if (json_array_size(costs) > 0)
@@ -181,10 +223,9 @@ static void print_plan(const struct install *in, const json_t *costs)
 static void print_rows(
     const struct install *in, enum step_state state, const char *label)
 {
-	for (size_t i = 0; i < json_array_size(in->plan); i++)
-		if (is_in(json_array_get(in->plan, i), state))
-			print_row(
-			    in->a->out, label, json_array_get(in->plan, i));
+	for (size_t i = 0; i < in->plan_n; i++)
+		if (in->plan[i].state == state)
+			print_row(in->a->out, label, &in->plan[i]);
 }
 
 static void print_result(const struct install *in)
@@ -230,9 +271,9 @@ enum code install_report(struct install *in, struct err *e)
 					      : EXIT_WAITING;
 	terminal_waited();
 	if (rc == E_OK && in->a->form == FORM_JSON) {
-		rc = output_pack(in->a, e, "{s:s, s:b, s:O, s:O}",
+		rc = output_pack(in->a, e, "{s:s, s:b, s:o, s:O}",
 		    "trust_domain", in->f->trust_domain, "complete", complete,
-		    "steps", in->plan, "costs", costs);
+		    "steps", plan_json(in), "costs", costs);
 	} else if (rc == E_OK) {
 		print_verdict(in, complete);
 		if (in->dry)
