@@ -11,7 +11,7 @@ struct kube_block {
 	max_align_t bytes[];
 };
 
-static void *allocate(struct kube_pool *p, size_t size)
+void *kube_pool_alloc(struct kube_pool *p, size_t size)
 {
 	struct kube_block *b = malloc(sizeof(*b) + size);
 
@@ -31,7 +31,7 @@ void *kube_pool_room(struct kube_pool *p, void *rows, size_t n, size_t size)
 
 	if ((n & (n - 1)) != 0)
 		return rows;
-	grown = allocate(p, (n > 0 ? 2 * n : 1) * size);
+	grown = kube_pool_alloc(p, (n > 0 ? 2 * n : 1) * size);
 	if (grown != NULL && n > 0)
 		memcpy(grown, rows, n * size);
 	return grown;
@@ -50,7 +50,7 @@ const char *kube_pool_printf(struct kube_pool *p, const char *format, ...)
 		p->failed = true;
 		return "";
 	}
-	if ((kept = allocate(p, (size_t)len + 1)) != NULL)
+	if ((kept = kube_pool_alloc(p, (size_t)len + 1)) != NULL)
 		memcpy(kept, text, (size_t)len + 1);
 	free(text);
 	return kept != NULL ? kept : "";

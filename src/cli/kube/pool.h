@@ -49,6 +49,8 @@ struct kube_texts {
 		}                                                              \
 	} while (0)
 
+/* NULL: out of memory. */
+void *kube_pool_alloc(struct kube_pool *p, size_t size);
 /* Returns the n rows with room for one more, or NULL. */
 void *kube_pool_room(struct kube_pool *p, void *rows, size_t n, size_t size);
 const char *kube_pool_printf(struct kube_pool *p, const char *format, ...)

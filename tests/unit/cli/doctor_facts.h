@@ -39,6 +39,10 @@
 static struct doctor_ca ca;
 static struct facts f;
 static struct findings r;
+/* The same as the command prints it. */
+static struct {
+	json_t *rows, *findings;
+} report;
 static struct ca_view view;
 static struct ca_cluster clusters[2];
 static struct ca_profile profile;
@@ -216,7 +220,9 @@ static inline void finds(const char *checks)
 	findings_init(&r);
 	read_objects();
 	MUST(rules_apply(&r, &f, &err));
-	json_array_foreach(r.findings, i, one)
+	report.rows = kube_pool_hold(&r.pool, findings_rows_json(&r));
+	report.findings = kube_pool_hold(&r.pool, findings_json(&r));
+	json_array_foreach(report.findings, i, one)
 	{
 		n += (size_t)snprintf(got + n, sizeof(got) - n, "%s%s",
 		    i > 0 ? " " : "", output_string(one, "check"));
@@ -227,7 +233,7 @@ static inline void finds(const char *checks)
 /* The first row of a kind has "CERTIFICATES REVOCATION". */
 static inline void row_is(const char *kind, const char *want)
 {
-	const json_t *row = output_find(r.rows, "kind", kind);
+	const json_t *row = output_find(report.rows, "kind", kind);
 	char got[100];
 
 	snprintf(got, sizeof(got), "%s %s", output_string(row, "certificates"),
@@ -238,7 +244,8 @@ static inline void row_is(const char *kind, const char *want)
 static inline void command_has(size_t finding, size_t n, const char *text)
 {
 	const char *command = json_string_value(json_array_get(
-	    json_object_get(json_array_get(r.findings, finding), "commands"),
+	    json_object_get(
+		json_array_get(report.findings, finding), "commands"),
 	    n));
 
 	if (command == NULL || strstr(command, text) == NULL)

@@ -9,7 +9,7 @@ TEST(a_correct_mesh_has_no_findings)
 	row_is("istiod", "quorate yes");
 	row_is("ztunnel", "quorate yes");
 	row_is("namespace", "quorate yes");
-	assert_int_equal(json_array_size(r.rows), 3);
+	assert_int_equal(json_array_size(report.rows), 3);
 }
 
 TEST(a_sidecar_is_judged_by_its_own_settings)
@@ -283,7 +283,7 @@ TEST(beside_istio_csr_the_config_maps_decide)
 	finds("istio-csr crl-configmap");
 	row_is("namespace", "istio-csr no");
 	assert_non_null(
-	    strstr(output_string(json_array_get(r.findings, 1), "fix"),
+	    strstr(output_string(json_array_get(report.findings, 1), "fix"),
 		"protocolsOnly"));
 }
 
@@ -364,7 +364,7 @@ TEST(no_command_turns_on_deny_rules)
 
 	f.node.config.kubernetes_deny_policies.v[0][0] = 'x'; /* a remote's */
 	finds("deny-rules");
-	finding = json_array_get(r.findings, 0);
+	finding = json_array_get(report.findings, 0);
 	assert_string_equal(output_string(finding, "severity"), "note");
 	assert_int_equal(
 	    json_array_size(json_object_get(finding, "commands")), 0);
@@ -417,7 +417,7 @@ TEST(plain_text_is_a_note_that_changes_no_verdict)
 		finds(rows[i][1]);
 		row_is("namespace", "quorate yes");
 		assert_int_equal(findings_count(&r, SEVERITY_NOTE),
-		    json_array_size(r.findings));
+		    json_array_size(report.findings));
 	}
 }
 
@@ -457,14 +457,14 @@ TEST(of_equally_old_defaults_the_first_by_name_counts)
 	add(raw.class_defaults, DEFAULTS("quorate-gateways", "1", ""));
 	finds("gateway-defaults");
 	assert_non_null(
-	    strstr(output_string(json_array_get(r.findings, 0), "message"),
+	    strstr(output_string(json_array_get(report.findings, 0), "message"),
 		"does not mount"));
 	command_has(0, 0, "{\\\"spec\\\":{\\\"x\\\":1,\\\"template\\\"");
 	command_has(0, 1, "delete configmap quorate-gateways");
 	change(json_object_get(theirs, "metadata"), "{'name':'z'}");
 	finds("gateway-defaults");
 	assert_non_null(
-	    strstr(output_string(json_array_get(r.findings, 0), "message"),
+	    strstr(output_string(json_array_get(report.findings, 0), "message"),
 		"ignores the ConfigMap z"));
 }
 
@@ -474,7 +474,7 @@ TEST(defaults_that_cannot_be_read_are_not_replaced)
 	add(raw.class_defaults, DEFAULTS("quorate-gateways", "1", ""));
 	finds("gateway-defaults");
 	assert_int_equal(json_array_size(json_object_get(
-			     json_array_get(r.findings, 0), "commands")),
+			     json_array_get(report.findings, 0), "commands")),
 	    0);
 }
 

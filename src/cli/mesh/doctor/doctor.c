@@ -51,11 +51,11 @@ static enum code print_report(struct cli_args *a, const struct facts *f,
 
 	a->exit = verdict_of(r);
 	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:s, s:I, s:b, s:O, s:O, s:O}",
+		return output_pack(a, e, "{s:s, s:I, s:b, s:o, s:o, s:O}",
 		    "context", f->mesh.kubectl.context, "problems",
 		    (json_int_t)problems, "complete", complete, "components",
-		    r->rows, "findings", r->findings, "federation",
-		    r->federation);
+		    findings_rows_json(r), "findings", findings_json(r),
+		    "federation", r->federation);
 	findings_print(a->out, r, cli_flag(a, "--all"));
 	return E_OK;
 }

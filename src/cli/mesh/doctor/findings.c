@@ -4,123 +4,127 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "cli/term/output.h"
-
-static const char *const enforced_words[] = {"yes", "partly", "unknown", "no"};
-static const char *const severity_words[] = {"problem", "unknown", "note"};
+const char *const enforced_words[] = {"yes", "partly", "unknown", "no"};
+const char *const severity_words[] = {"problem", "unknown", "note"};
 
 void findings_init(struct findings *r)
 {
-	*r = (struct findings){.rows = json_array(),
-	    .findings = json_array(),
-	    .federation = json_array(),
-	    .index = json_object()};
-	r->failed = r->rows == NULL || r->findings == NULL || r->index == NULL;
+	*r = (struct findings){
+	    .federation = json_array(), .index = json_object()};
+	r->failed = r->federation == NULL || r->index == NULL;
 }
 
 void findings_free(struct findings *r)
 {
-	json_decref(r->rows);
+	kube_pool_free(&r->pool);
 	json_decref(r->federation);
-	json_decref(r->findings);
 	json_decref(r->index);
 }
 
-/* Appends value to list unless one was appended under that key, and returns the
- * one that is in the list.  Takes over key and value. */
-static json_t *add_once(
-    struct findings *r, json_t *list, json_t *key, json_t *value)
+static const char *keep(struct findings *r, const char *text)
+{
+	return kube_pool_printf(&r->pool, "%s", text);
+}
+
+/* The place in its list of what has that key, which this takes over.  A new key
+ * gets `end`, and the caller must then append a row. */
+static size_t place_of(struct findings *r, json_t *key, size_t end)
 {
 	const char *text = json_string_value(key);
-	json_t *kept = json_object_get(r->index, text);
+	const json_t *known = json_object_get(r->index, text);
 
-	if (kept == NULL && json_object_set(r->index, text, value) == 0 &&
-	    json_array_append(list, value) == 0)
-		kept = value;
-	r->failed = r->failed || kept == NULL;
+	if (known == NULL)
+		r->failed |= json_object_set_new(r->index, text,
+				 json_integer((json_int_t)end)) != 0;
 	json_decref(key);
-	json_decref(value);
-	return kept;
+	return known != NULL ? (size_t)json_integer_value(known) : end;
 }
 
-/* The same for the list that is a member of o; id tells such values apart. */
-static void add_member(struct findings *r, json_t *o, const char *member,
-    const char *id, json_t *value)
+/* Appends the text unless the list has it.  owner tells the list from others.
+ */
+static void add_text(struct findings *r, struct kube_texts *list,
+    const char *member, size_t owner, const char *text)
 {
-	add_once(r, json_object_get(o, member),
-	    json_sprintf("%p %s %s", (void *)o, member, id), value);
-}
+	json_t *key = json_sprintf("%s %zu %s", member, owner, text);
 
-static void set_text(
-    struct findings *r, json_t *o, const char *member, const char *text)
-{
-	if (json_object_set_new(o, member, json_string(text)) != 0)
-		r->failed = true;
+	if (place_of(r, key, list->n) == list->n)
+		KUBE_APPEND(&r->pool, *list, keep(r, text));
 }
 
 /* ---- Rows ---- */
 
-static json_t *row_of(struct findings *r, const struct subject *s)
+/* It is valid until the next call.  NULL: memory ran out. */
+static struct component *row_of(struct findings *r, const struct subject *s)
 {
-	return add_once(r, r->rows,
-	    json_sprintf("row %s %s %s", s->kind, s->ns, s->name),
-	    json_pack("{s:s, s:s, s:s, s:[], s:s, s:[], s:s, s:[]}", "kind",
-		s->kind, "namespace", s->ns, "name", s->name, "versions",
-		"certificates", "", "ca_addresses", "revocation", "",
-		"findings"));
+	size_t at = place_of(r,
+	    json_sprintf("row %s %s %s", s->kind, s->ns, s->name), r->rows.n);
+
+	if (at == r->rows.n) {
+		struct component row = {.kind = keep(r, s->kind),
+		    .ns = keep(r, s->ns),
+		    .name = keep(r, s->name),
+		    .certificates = ""};
+
+		KUBE_APPEND(&r->pool, r->rows, row);
+	}
+	return at < r->rows.n ? &r->rows.v[at] : NULL;
 }
 
 static void link_row(
-    struct findings *r, const struct subject *s, json_t *finding)
+    struct findings *r, const struct subject *s, struct finding *finding)
 {
-	json_t *number = json_object_get(finding, "number");
-	json_t *label = s->name[0] == '\0'
-			    ? json_sprintf("%s %s", s->kind, s->ns)
-			    : json_sprintf("%s %s/%s", s->kind, s->ns, s->name);
-	char id[24];
+	struct component *row = row_of(r, s);
+	const char *label;
 
-	if (label == NULL) {
-		r->failed = true;
+	if (row == NULL || finding == NULL)
 		return;
-	}
-	snprintf(id, sizeof(id), "%lld", json_integer_value(number));
-	add_member(r, row_of(r, s), "findings", id, json_incref(number));
-	add_member(r, finding, "affects", json_string_value(label), label);
+	KUBE_EACH(had, row->findings)
+		if (*had == finding)
+			return;
+	KUBE_APPEND(&r->pool, row->findings, finding);
+	label = kube_pool_printf(&r->pool, "%s %s%s%s", s->kind, s->ns,
+	    s->name[0] != '\0' ? "/" : "", s->name);
+	add_text(r, &finding->affects, "affects", finding->number, label);
 }
 
 /* The result of a group of proxies.  "partly" means that some are known not to
  * check everything. */
-static const char *merge_revocation(const char *a, const char *b)
+static enum enforced merge_enforced(enum enforced a, enum enforced b)
 {
-	if (a[0] == '\0' || strcmp(a, b) == 0)
-		return b;
-	if ((strcmp(a, "yes") == 0 && strcmp(b, "unknown") == 0) ||
-	    (strcmp(a, "unknown") == 0 && strcmp(b, "yes") == 0))
-		return "unknown";
-	return "partly";
+	if (a == b)
+		return a;
+	if ((a == ENFORCED_YES && b == ENFORCED_UNKNOWN) ||
+	    (a == ENFORCED_UNKNOWN && b == ENFORCED_YES))
+		return ENFORCED_UNKNOWN;
+	return ENFORCED_PARTLY;
 }
 
-static const char *merge_certificates(const char *a, const char *b)
+static void merge(
+    struct component *group, const char *certificates, enum enforced enforced)
 {
-	return a[0] == '\0' || strcmp(a, b) == 0 ? b : "mixed";
+	bool first = group->certificates[0] == '\0';
+
+	group->enforced =
+	    first ? enforced : merge_enforced(group->enforced, enforced);
+	group->certificates =
+	    first || strcmp(group->certificates, certificates) == 0
+		? certificates
+		: "mixed";
 }
 
 void findings_add(struct findings *r, const struct subject *s)
 {
-	json_t *row = row_of(r, s);
+	struct component *row = row_of(r, s);
+	size_t at;
 
-	set_text(r, row, "revocation",
-	    merge_revocation(
-		output_string(row, "revocation"), enforced_words[s->enforced]));
-	set_text(r, row, "certificates",
-	    merge_certificates(
-		output_string(row, "certificates"), s->certificates));
+	if (row == NULL)
+		return;
+	at = (size_t)(row - r->rows.v);
+	merge(row, keep(r, s->certificates), s->enforced);
 	if (s->version != NULL && s->version[0] != '\0')
-		add_member(
-		    r, row, "versions", s->version, json_string(s->version));
+		add_text(r, &row->versions, "versions", at, s->version);
 	if (s->ca_address != NULL && s->ca_address[0] != '\0')
-		add_member(r, row, "ca_addresses", s->ca_address,
-		    json_string(s->ca_address));
+		add_text(r, &row->ca_addresses, "addresses", at, s->ca_address);
 }
 
 void subject_limit(struct subject *s, enum enforced at_best)
@@ -129,55 +133,66 @@ void subject_limit(struct subject *s, enum enforced at_best)
 		s->enforced = at_best;
 }
 
-static void inherit_findings(
-    struct findings *r, const struct subject *s, const json_t *row)
+static bool has_row_named(const struct findings *r, const char *name)
 {
-	const json_t *number;
-	size_t i;
-
-	json_array_foreach(json_object_get(row, "findings"), i, number)
-	{
-		link_row(r, s,
-		    json_array_get(
-			r->findings, (size_t)json_integer_value(number) - 1));
-	}
+	KUBE_EACH(row, r->rows)
+		if (strcmp(row->name, name) == 0)
+			return true;
+	return false;
 }
 
 bool findings_inherit(
     struct findings *r, struct subject *s, const char *kind, const char *name)
 {
-	bool named = name != NULL && output_find(r->rows, "name", name) != NULL;
-	const char *revocation = "", *certificates = "";
-	const json_t *row;
-	size_t i;
+	bool named = name != NULL && has_row_named(r, name);
+	struct component group = {.certificates = ""};
 
-	json_array_foreach(r->rows, i, row)
-	{
-		if (strcmp(output_string(row, "kind"), kind) != 0 ||
-		    (named && strcmp(output_string(row, "name"), name) != 0))
+	for (size_t i = 0; i < r->rows.n; i++) {
+		/* A copy, because link_row() may move the rows. */
+		const struct component row = r->rows.v[i];
+
+		if (strcmp(row.kind, kind) != 0 ||
+		    (named && strcmp(row.name, name) != 0))
 			continue;
-		revocation = merge_revocation(
-		    revocation, output_string(row, "revocation"));
-		certificates = merge_certificates(
-		    certificates, output_string(row, "certificates"));
-		inherit_findings(r, s, row);
+		merge(&group, row.certificates, row.enforced);
+		KUBE_EACH(finding, row.findings)
+			link_row(r, s, *finding);
 	}
-	for (enum enforced n = ENFORCED_YES; n <= ENFORCED_NO; n++)
-		if (strcmp(revocation, enforced_words[n]) == 0) {
-			subject_limit(s, n);
-			s->certificates = certificates;
-			return true;
-		}
-	return false;
+	if (group.certificates[0] == '\0')
+		return false;
+	subject_limit(s, group.enforced);
+	s->certificates = group.certificates;
+	return true;
 }
 
 /* ---- Findings ---- */
 
-json_t *findings_find(struct findings *r, struct subject *s,
+static struct finding *finding_of(
+    struct findings *r, const struct check *c, const char *message)
+{
+	size_t at = place_of(r,
+	    json_sprintf("finding %s %s %s", c->name, c->fix, message),
+	    r->findings.n);
+	struct finding *fresh = at == r->findings.n
+				    ? kube_pool_alloc(&r->pool, sizeof(*fresh))
+				    : NULL;
+
+	if (fresh != NULL) {
+		*fresh = (struct finding){.number = at + 1,
+		    .check = keep(r, c->name),
+		    .message = keep(r, message),
+		    .fix = keep(r, c->fix),
+		    .severity = c->severity};
+		KUBE_APPEND(&r->pool, r->findings, fresh);
+	}
+	return at < r->findings.n ? r->findings.v[at] : NULL;
+}
+
+struct finding *findings_find(struct findings *r, struct subject *s,
     const struct check *c, const char *fmt, ...)
 {
 	json_auto_t *message = NULL;
-	json_t *finding = NULL;
+	struct finding *finding = NULL;
 	va_list args;
 
 	va_start(args, fmt);
@@ -185,14 +200,7 @@ json_t *findings_find(struct findings *r, struct subject *s,
 	va_end(args);
 	r->failed = r->failed || message == NULL;
 	if (message != NULL)
-		finding = add_once(r, r->findings,
-		    json_sprintf("finding %s %s %s", c->name, c->fix,
-			json_string_value(message)),
-		    json_pack("{s:I, s:s, s:s, s:O, s:[], s:s, s:[]}", "number",
-			(json_int_t)json_array_size(r->findings) + 1, "check",
-			c->name, "severity", severity_words[c->severity],
-			"message", message, "affects", "fix", c->fix,
-			"commands"));
+		finding = finding_of(r, c, json_string_value(message));
 	if (s == NULL)
 		return finding;
 	subject_limit(s, c->effect);
@@ -202,24 +210,21 @@ json_t *findings_find(struct findings *r, struct subject *s,
 	return finding;
 }
 
-void findings_command(struct findings *r, json_t *finding, struct buf *command)
+void findings_command(
+    struct findings *r, struct finding *finding, struct buf *command)
 {
-	if (command->len > 0 && buf_add_u8(command, 0))
-		add_member(r, finding, "commands", (const char *)command->p,
-		    json_string((const char *)command->p));
+	if (finding != NULL && command->len > 0 && buf_add_u8(command, 0))
+		add_text(r, &finding->commands, "commands", finding->number,
+		    (const char *)command->p);
 	r->failed = r->failed || command->failed;
 	buf_free(command);
 }
 
 size_t findings_count(const struct findings *r, enum severity severity)
 {
-	const json_t *finding;
-	size_t i, n = 0;
+	size_t n = 0;
 
-	json_array_foreach(r->findings, i, finding)
-	{
-		n += strcmp(output_string(finding, "severity"),
-			 severity_words[severity]) == 0;
-	}
+	KUBE_EACH(finding, r->findings)
+		n += (*finding)->severity == severity;
 	return n;
 }

@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "cli/cli.h"
+#include "cli/kube/pool.h"
 
 /* Whether revocation is enforced.  Of two results for one proxy, the later one
  * in this list counts. */
@@ -32,12 +33,40 @@ struct subject {
 	enum enforced enforced;
 };
 
+struct finding {
+	size_t number; /* its place in the list, from 1 */
+	const char *check, *message, *fix;
+	enum severity severity;
+	struct kube_texts affects, commands;
+};
+
+struct finding_list {
+	struct finding **v;
+	size_t n;
+};
+
+/* A row of the report. */
+struct component {
+	const char *kind, *ns, *name;
+	struct kube_texts versions, ca_addresses;
+	const char *certificates; /* "": no subject has been added yet */
+	enum enforced enforced;
+	struct finding_list findings;
+};
+
 struct findings {
-	json_t *rows, *findings;
+	struct {
+		struct component *v;
+		size_t n;
+	} rows;
+	struct finding_list findings;
 	json_t *federation; /* a row for each federated trust domain */
+	struct kube_pool pool;
 	json_t *index; /* private: finds rows and findings, and repetitions */
 	bool failed;   /* memory ran out */
 };
+
+extern const char *const enforced_words[], *const severity_words[];
 
 void findings_init(struct findings *r);
 void findings_free(struct findings *r);
@@ -45,10 +74,11 @@ void findings_free(struct findings *r);
 void subject_limit(struct subject *s, enum enforced at_best);
 /* Returns the finding, which is the report's; NULL if memory ran out.  s is
  * NULL if the finding concerns no single component. */
-json_t *findings_find(struct findings *r, struct subject *s,
+struct finding *findings_find(struct findings *r, struct subject *s,
     const struct check *c, const char *fmt, ...) PRINTF_LIKE(4, 5);
 /* Adds a shell command to the fix, unless it is there.  Frees the buffer. */
-void findings_command(struct findings *r, json_t *finding, struct buf *command);
+void findings_command(
+    struct findings *r, struct finding *finding, struct buf *command);
 /* s depends on these rows: all of a kind or, if there is one, that with the
  * name.  It gets their results and findings.  False: there are none. */
 bool findings_inherit(
@@ -57,6 +87,9 @@ bool findings_inherit(
 void findings_add(struct findings *r, const struct subject *s);
 
 size_t findings_count(const struct findings *r, enum severity severity);
+/* For programs.  The caller drops them.  NULL: out of memory. */
+json_t *findings_rows_json(const struct findings *r);
+json_t *findings_json(const struct findings *r);
 /* For people.  Unless `all`, long lists are shortened. */
 void findings_print(FILE *f, const struct findings *r, bool all);
 

@@ -1,4 +1,5 @@
-/* Prints the report of `quorate doctor` so that it fits a terminal. */
+/* Prints the report of `quorate doctor` so that it fits a terminal, or as
+ * JSON. */
 #include <string.h>
 
 #include "cli/mesh/doctor/findings.h"
@@ -20,14 +21,14 @@ static const struct column columns[] = {{"KIND", "kind", AS_IS},
 /* ---- The table ---- */
 
 /* "NAMESPACE/NAME" without the kind of workload, in at most `room` bytes. */
-static json_t *name_cell(const json_t *row, size_t room)
+static json_t *name_cell(const struct component *row, size_t room)
 {
-	const char *name = output_string(row, "name");
+	const char *name = row->name;
 	const char *slash = strchr(name, '/');
 	CLEANUP(buf_free) struct buf b = {0};
 	json_t *cell;
 
-	look_add_text(&b, output_string(row, "namespace"));
+	look_add_text(&b, row->ns);
 	if (name[0] != '\0') {
 		buf_add_str(&b, "/");
 		look_add_text(&b, slash != NULL ? slash + 1 : name);
@@ -41,41 +42,43 @@ static json_t *name_cell(const json_t *row, size_t room)
 	return cell;
 }
 
-/* The texts or numbers of a list, with commas; "-" if it is empty. */
-static json_t *list_cell(const json_t *list)
+/* "-" if there is no text. */
+static json_t *cell_of(const struct buf *b)
+{
+	return b->len == 0 ? json_string("-")
+			   : json_stringn((const char *)b->p, b->len);
+}
+
+static json_t *versions_cell(const struct component *row)
 {
 	CLEANUP(buf_free) struct buf b = {0};
-	const json_t *one;
-	size_t i;
 
-	json_array_foreach(list, i, one)
-	{
-		buf_add_str(&b, i > 0 ? "," : "");
-		if (json_is_string(one))
-			buf_add_str(&b, json_string_value(one));
-		else
-			buf_printf(&b, "%lld", json_integer_value(one));
-	}
-	return b.len == 0 ? json_string("-")
-			  : json_stringn((const char *)b.p, b.len);
+	KUBE_EACH(version, row->versions)
+		buf_printf(&b, "%s%s", b.len > 0 ? "," : "", *version);
+	return cell_of(&b);
+}
+
+static json_t *findings_cell(const struct component *row)
+{
+	CLEANUP(buf_free) struct buf b = {0};
+
+	KUBE_EACH(finding, row->findings)
+		buf_printf(
+		    &b, "%s%zu", b.len > 0 ? "," : "", (*finding)->number);
+	return cell_of(&b);
 }
 
 /* Rows that differ only in their names: {KEY: [LINE]}, in the rows' order. */
-static json_t *group_rows(const json_t *rows, size_t room)
+static json_t *group_rows(const struct findings *r, size_t room)
 {
 	json_t *groups = json_object();
-	const json_t *row;
-	size_t i;
 
-	json_array_foreach(rows, i, row)
-	{
+	KUBE_EACH(row, r->rows) {
 		json_t *line = json_pack("{s:s, s:o, s:o, s:s, s:s, s:o}",
-		    "kind", output_string(row, "kind"), "name",
-		    name_cell(row, room), "version",
-		    list_cell(json_object_get(row, "versions")), "certificates",
-		    output_string(row, "certificates"), "revocation",
-		    output_string(row, "revocation"), "findings",
-		    list_cell(json_object_get(row, "findings")));
+		    "kind", row->kind, "name", name_cell(row, room), "version",
+		    versions_cell(row), "certificates", row->certificates,
+		    "revocation", enforced_words[row->enforced], "findings",
+		    findings_cell(row));
 		char key[300];
 
 		snprintf(key, sizeof(key), "%s %s %s %s %s",
@@ -119,7 +122,7 @@ static void add_lines(json_t *lines, json_t *groups, const char *kind, bool all)
 	}
 }
 
-static void print_table(FILE *f, const json_t *rows, bool all)
+static void print_table(FILE *f, const struct findings *r, bool all)
 {
 	static const char *const kinds[] = {
 	    "istiod", "ztunnel", "gateway", "waypoint", "namespace"};
@@ -128,7 +131,7 @@ static void print_table(FILE *f, const json_t *rows, bool all)
 
 	room = room > OTHER_COLUMNS + NAME_LEAST ? room - OTHER_COLUMNS
 						 : NAME_LEAST;
-	groups = group_rows(rows, all ? SIZE_MAX : room);
+	groups = group_rows(r, all ? SIZE_MAX : room);
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		add_lines(lines, groups, kinds[i], all);
 	output_table(f, lines, columns);
@@ -147,52 +150,49 @@ static void print_paragraph(FILE *f, size_t at, struct buf *text)
 	buf_clear(text);
 }
 
-static void add_affects(struct buf *b, const json_t *affects, bool all)
+static void add_affects(struct buf *b, struct kube_texts affects, bool all)
 {
-	size_t n = json_array_size(affects), shown = shown_of(n, all);
+	size_t n = affects.n, shown = shown_of(n, all);
 
 	buf_add_str(b, "Affects: ");
 	for (size_t i = 0; i < shown; i++) {
 		buf_add_str(b, i > 0 ? ", " : "");
-		look_add_text(b, json_string_value(json_array_get(affects, i)));
+		look_add_text(b, affects.v[i]);
 	}
 	if (shown < n)
 		buf_printf(b, " and %zu more", n - shown);
 }
 
 /* A command is never wrapped, so that it can be copied. */
-static void print_commands(FILE *f, const json_t *commands, bool all)
+static void print_commands(FILE *f, struct kube_texts commands, bool all)
 {
-	size_t n = json_array_size(commands), shown = shown_of(n, all);
+	size_t n = commands.n, shown = shown_of(n, all);
 
 	for (size_t i = 0; i < shown; i++) {
 		fputs("     ", f);
-		output_text(f, json_string_value(json_array_get(commands, i)));
+		output_text(f, commands.v[i]);
 		fputc('\n', f);
 	}
 	if (shown < n)
 		fprintf(f, "     # and %zu more: add --all\n", n - shown);
 }
 
-static void print_finding(FILE *f, const json_t *finding, bool all)
+static void print_finding(FILE *f, const struct finding *finding, bool all)
 {
-	const json_t *affects = json_object_get(finding, "affects");
 	CLEANUP(buf_free) struct buf b = {0};
 
 	fputc('\n', f);
-	buf_printf(&b, "%llu. %s (%s): ",
-	    (unsigned long long)output_number(finding, "number"),
-	    output_string(finding, "severity"),
-	    output_string(finding, "check"));
-	look_add_text(&b, output_string(finding, "message"));
+	buf_printf(&b, "%zu. %s (%s): ", finding->number,
+	    severity_words[finding->severity], finding->check);
+	look_add_text(&b, finding->message);
 	print_paragraph(f, 0, &b);
-	if (json_array_size(affects) > 0) {
-		add_affects(&b, affects, all);
+	if (finding->affects.n > 0) {
+		add_affects(&b, finding->affects, all);
 		print_paragraph(f, INDENT, &b);
 	}
-	buf_printf(&b, "Fix: %s", output_string(finding, "fix"));
+	buf_printf(&b, "Fix: %s", finding->fix);
 	print_paragraph(f, INDENT, &b);
-	print_commands(f, json_object_get(finding, "commands"), all);
+	print_commands(f, finding->commands, all);
 }
 
 static const struct column domains[] = {
@@ -222,18 +222,75 @@ static void print_summary(FILE *f, const struct findings *r)
 
 void findings_print(FILE *f, const struct findings *r, bool all)
 {
-	const json_t *finding;
-	size_t i;
-
-	if (json_array_size(r->rows) > 0)
-		print_table(f, r->rows, all);
+	if (r->rows.n > 0)
+		print_table(f, r, all);
 	if (json_array_size(r->federation) > 0) {
 		fputc('\n', f);
 		output_table(f, r->federation, domains);
 	}
-	json_array_foreach(r->findings, i, finding)
-	{
-		print_finding(f, finding, all);
+	KUBE_EACH(finding, r->findings) {
+		print_finding(f, *finding, all);
 	}
 	print_summary(f, r);
+}
+
+/* ---- JSON ---- */
+
+/* Takes over both.  NULL: either was, or memory ran out. */
+static json_t *append(json_t *list, json_t *value)
+{
+	if (json_array_append_new(list, value) == 0)
+		return list;
+	json_decref(list);
+	return NULL;
+}
+
+static json_t *texts_json(struct kube_texts texts)
+{
+	json_t *list = json_array();
+
+	KUBE_EACH(text, texts)
+		list = append(list, json_string(*text));
+	return list;
+}
+
+static json_t *row_json(const struct component *row)
+{
+	json_t *numbers = json_array();
+
+	KUBE_EACH(finding, row->findings)
+		numbers = append(
+		    numbers, json_integer((json_int_t)(*finding)->number));
+	return json_pack("{s:s, s:s, s:s, s:o, s:s, s:o, s:s, s:o}", "kind",
+	    row->kind, "namespace", row->ns, "name", row->name, "versions",
+	    texts_json(row->versions), "certificates", row->certificates,
+	    "ca_addresses", texts_json(row->ca_addresses), "revocation",
+	    enforced_words[row->enforced], "findings", numbers);
+}
+
+static json_t *finding_json(const struct finding *finding)
+{
+	return json_pack("{s:I, s:s, s:s, s:s, s:o, s:s, s:o}", "number",
+	    (json_int_t)finding->number, "check", finding->check, "severity",
+	    severity_words[finding->severity], "message", finding->message,
+	    "affects", texts_json(finding->affects), "fix", finding->fix,
+	    "commands", texts_json(finding->commands));
+}
+
+json_t *findings_rows_json(const struct findings *r)
+{
+	json_t *list = json_array();
+
+	KUBE_EACH(row, r->rows)
+		list = append(list, row_json(row));
+	return list;
+}
+
+json_t *findings_json(const struct findings *r)
+{
+	json_t *list = json_array();
+
+	KUBE_EACH(finding, r->findings)
+		list = append(list, finding_json(*finding));
+	return list;
 }

@@ -328,5 +328,5 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	origination_check(&x);
 	corporate_anchor_check(&x);
 	json_decref(x.last_voided.issuers);
-	return r->failed ? err_nomem(e) : E_OK;
+	return r->failed || r->pool.failed ? err_nomem(e) : E_OK;
 }

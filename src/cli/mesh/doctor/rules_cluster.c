@@ -78,7 +78,7 @@ void cluster_chart_command(struct buf *b, const struct exam *x)
 	    x->f->node.release, x->m->kubectl.context, x->f->node.kubectl.ns);
 }
 
-void cluster_plan_fix(struct exam *x, json_t *finding)
+void cluster_plan_fix(struct exam *x, struct finding *finding)
 {
 	const struct kube_node *node = &x->f->node;
 	struct buf b = {0};
@@ -95,7 +95,7 @@ void cluster_plan_fix(struct exam *x, json_t *finding)
 }
 
 /* The option replaces its list, so the command repeats what is there. */
-static void fix_list(struct exam *x, json_t *finding,
+static void fix_list(struct exam *x, struct finding *finding,
     const struct ca_cluster *c, const char *option, const struct span *had,
     size_t had_n, const char *more)
 {
@@ -228,7 +228,7 @@ void cluster_check_deny_rules(struct exam *x)
 	const struct config *c = &x->f->node.config;
 	const char *root = root_of(x);
 	struct buf b = {0};
-	json_t *finding;
+	struct finding *finding;
 	bool on = false;
 
 	if (!x->f->has_chart || c->kubernetes_protocols_only ||
@@ -324,7 +324,7 @@ void cluster_check_name(struct exam *x, struct proxy *p)
 	const char *id = p->cluster[0] != '\0' ? p->cluster : UNNAMED;
 	const struct ca_cluster *c = cluster_of(x, id);
 	char value[400];
-	json_t *finding;
+	struct finding *finding;
 	bool is_taken;
 
 	if (x->f->view == NULL || (c != NULL && has_name(c, id)))

@@ -99,7 +99,7 @@ static bool check_theirs(struct exam *x, struct subject *s, const char *class,
 	bool hidden = ours != NULL && precedes(ours, theirs), had;
 	json_auto_t *overlay =
 	    gateway_overlay_with_mount(theirs->overlay, &had);
-	json_t *finding = NULL;
+	struct finding *finding = NULL;
 	struct buf b = {0};
 
 	if (hidden)
@@ -213,7 +213,7 @@ void gateway_lacks_crls(struct exam *x, struct proxy *p)
 	    ENFORCED_NO, false,
 	    "Add the volume, which restarts the gateway. To keep it, add "
 	    "deploy/istio/gateway.yaml to the values of the gateway's chart."};
-	json_t *finding;
+	struct finding *finding;
 	struct buf b = {0};
 
 	if (p->pods->managed) {

@@ -104,7 +104,7 @@ static json_t *hosts_of(const struct mesh_istiod *istiod)
 }
 
 /* One command for all revisions, because each option replaces its list. */
-static void fix_profile(struct exam *x, json_t *finding,
+static void fix_profile(struct exam *x, struct finding *finding,
     const struct ca_profile *profile, struct span cluster)
 {
 	static const struct ca_profile none;
@@ -171,7 +171,7 @@ static void report_no_secret(struct exam *x, struct proxy *p)
 	    ENFORCED_YES, false,
 	    "Create it empty, wait until the node has filled it, and restart "
 	    "istiod."};
-	json_t *finding = findings_find(x->r, &p->s, &absent,
+	struct finding *finding = findings_find(x->r, &p->s, &absent,
 	    "There is no Secret istiod-tls, so istiod has no serving "
 	    "certificate and proxies cannot start.");
 	struct buf b = {0};

@@ -83,8 +83,8 @@ bool proxy_check_source(struct exam *x, struct proxy *p);
 void proxy_check_settings(struct exam *x, struct proxy *p);
 /* Adds the command that changes a Helm value of the proxy's chart or, for
  * running pods, restarts them.  values NULL: there is no such value. */
-void proxy_fix(
-    struct exam *x, const struct proxy *p, json_t *finding, const char *values);
+void proxy_fix(struct exam *x, const struct proxy *p, struct finding *finding,
+    const char *values);
 /* That version, or else the assumed one; 0: not known. */
 unsigned proxy_version(const struct exam *x, const char *text);
 bool address_is_ours(const struct exam *x, const char *address);
@@ -103,7 +103,7 @@ void cluster_check_agent(
 const struct ca_cluster *cluster_of(const struct exam *x, const char *id);
 /* "helm upgrade ... --reuse-values " of quorate's chart. */
 void cluster_chart_command(struct buf *b, const struct exam *x);
-void cluster_plan_fix(struct exam *x, json_t *finding);
+void cluster_plan_fix(struct exam *x, struct finding *finding);
 
 /* ---- rules_istiod.c ---- */
 

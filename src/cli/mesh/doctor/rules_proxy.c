@@ -28,8 +28,8 @@ static void restart(struct buf *b, const struct exam *x, const struct proxy *p)
 	}
 }
 
-void proxy_fix(
-    struct exam *x, const struct proxy *p, json_t *finding, const char *values)
+void proxy_fix(struct exam *x, const struct proxy *p, struct finding *finding,
+    const char *values)
 {
 	struct buf b = {0};
 
@@ -123,7 +123,8 @@ static bool istiod_signs(const struct exam *x, const struct proxy *p)
 	return istiod == NULL || istiod->ca;
 }
 
-static void fix_address(struct exam *x, const struct proxy *p, json_t *finding)
+static void fix_address(
+    struct exam *x, const struct proxy *p, struct finding *finding)
 {
 	char value[ADDRESS_SIZE + 20];
 

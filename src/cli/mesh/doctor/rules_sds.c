@@ -34,7 +34,7 @@ static void check_service(const struct exam *x,
 
 /* There is a command only if the file's filter replaces this one. */
 static void fix_filter(
-    struct exam *x, json_t *finding, const struct kube_meta *meta)
+    struct exam *x, struct finding *finding, const struct kube_meta *meta)
 {
 	struct buf b = {0};
 
