@@ -32,9 +32,9 @@ struct mesh {
 	bool is_remote; /* an istiod in another cluster serves this one */
 	struct {
 		const char *cluster; /* Istio's name for this one */
-		const char
-		    *primaries; /* that may serve it, with commas; or "*" */
-	} remote;               /* only if is_remote */
+		/* Those that may serve it, with commas; or "*". */
+		const char *primaries;
+	} remote;          /* only if is_remote */
 	bool has_pods;     /* false: workloads is empty because it is unseen */
 	bool has_ztunnels; /* the same of ztunnels */
 	bool has_remote_secrets; /* and of remote_secrets */

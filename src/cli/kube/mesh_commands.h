@@ -11,9 +11,9 @@ void mesh_command(struct buf *b, const char *format, ...);
 /* "kubectl --context C --namespace NS ". */
 void mesh_kubectl_command(struct buf *b, const struct mesh *m, const char *ns);
 
-/* Sets Helm values, as "KEY=VALUE,KEY=VALUE", for an istiod or
- * a ztunnel, and keeps its version.  istiod's own keys start with "pilot.",
- * because its chart lets those override the same keys without the prefix. */
+/* Sets Helm values, as "KEY=VALUE,KEY=VALUE", for an istiod or a ztunnel, and
+ * keeps its version.  istiod's own keys start with "pilot.", because its chart
+ * lets those override the same keys without the prefix. */
 void mesh_istiod_command(struct buf *b, const struct mesh *m,
     const struct mesh_chart *chart, const char *values);
 void mesh_ztunnel_command(struct buf *b, const struct mesh *m,

@@ -5,8 +5,8 @@
 #define QUORATE_CLI_KUBE_MESH_LISTS_H
 
 #include "cli/kube/istio_objects.h"
+#include "cli/kube/kube_node.h"
 #include "cli/kube/mesh.h"
-#include "config/config.h"
 
 struct mesh_namespace {
 	const char *name;

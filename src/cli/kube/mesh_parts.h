@@ -1,4 +1,4 @@
-/* mesh_parts.h -- The readers behind mesh_read().  Private to mesh*.c. */
+/* mesh_parts.h -- What the readers of a mesh share.  Private to mesh*.c. */
 #ifndef QUORATE_CLI_MESH_PARTS_H
 #define QUORATE_CLI_MESH_PARTS_H
 

@@ -1,8 +1,7 @@
 /* facts.h -- Everything that `quorate doctor` reads, before it is judged.
  *
  * A JSON member is NULL if it could not be read, and a list is then not `read`;
- * mesh.unseen says why.
- * The rules must not take that for "there is none". */
+ * mesh.unseen says why.  The rules must not take that for "there is none". */
 #ifndef QUORATE_CLI_DOCTOR_FACTS_H
 #define QUORATE_CLI_DOCTOR_FACTS_H
 

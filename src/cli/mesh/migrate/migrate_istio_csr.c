@@ -1,5 +1,4 @@
-/* Reviews and stops istio-csr, which reverts the roots for as long as it runs.
- */
+/* Stops istio-csr, which reverts the roots for as long as it runs. */
 #include "cli/mesh/migrate/migrate_plan.h"
 
 bool istio_csr_runs(const struct plan *p)
