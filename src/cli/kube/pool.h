@@ -40,7 +40,7 @@ struct kube_texts {
 #define KUBE_APPEND(pool, list, row)                                           \
 	do {                                                                   \
 		void *room = kube_pool_room(                                   \
-		    pool, (list).v, (list).n, sizeof(*(list).v));              \
+		    pool, (list).v, (list).n, sizeof(__typeof__(*(list).v)));  \
                                                                                \
 		if (room != NULL) {                                            \
 			(list).v = room;                                       \
