@@ -20,7 +20,7 @@ static void hand_over(struct install *in, const struct site *primary)
 	buf_printf(&command, "quorate migrate plan --kube-context %s",
 	    SHELL_WORD(primary->n->context));
 	INSTALL_EACH_SITE(in, s)
-		if (s->has_mesh && s->mesh.remote != NULL &&
+		if (s->has_mesh && s->mesh.is_remote &&
 		    s->n->istiod != ISTIOD_HERE)
 			buf_printf(&command, " --remote-context %s",
 			    SHELL_WORD(s->n->context));
@@ -61,9 +61,9 @@ enum code step_istio(struct install *in, struct err *e)
 				hand_over(in, s);
 			else if (!in->halted)
 				hand_over(in, &in->sites[0]);
-		} else if (json_array_size(s->mesh.istiods) == 0 &&
+		} else if (s->mesh.istiods.n == 0 &&
 			   (s->n->istiod == ISTIOD_HERE ||
-			       s->mesh.remote == NULL)) {
+			       !s->mesh.is_remote)) {
 			rc = ask_for_istio(in, s, e);
 		} else {
 			install_say(in, STEP_DONE, "Istio in %s uses quorate",
@@ -84,8 +84,8 @@ static enum code has_object(
 {
 	static const char *const defaults[] = {
 	    "configmaps", CLASS_DEFAULTS, "--output=name", NULL};
-	const char *version = output_string(object, "apiVersion");
-	const char *kind = output_string(object, "kind");
+	const struct kube_object ours = kube_object_read(object);
+	const char *version = ours.api_version, *kind = ours.kind;
 	struct buf text = {0};
 	json_auto_t *there = NULL;
 	char type[128];
@@ -99,11 +99,9 @@ static enum code has_object(
 	}
 	(void)snprintf(type, sizeof(type), "%s.%.*s", kind,
 	    (int)strcspn(version, "/"), version);
-	rc = kubectl_get(k, type,
-	    output_string(json_object_get(object, "metadata"), "name"), &there,
-	    e);
-	*has = rc == E_OK && objects_contain(json_object_get(there, "spec"),
-				 json_object_get(object, "spec"));
+	rc = kubectl_get(k, type, ours.meta.name, &there, e);
+	*has = rc == E_OK &&
+	       objects_contain(kube_object_read(there).spec, ours.spec);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 

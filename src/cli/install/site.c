@@ -76,18 +76,10 @@ enum code site_open(struct install *in, struct site *s, struct err *e)
 	    in->f->trust_domain, s->n->name);
 }
 
-static bool is_of_newest_revision(const json_t *pod, const json_t *set)
+static bool is_of_newest_revision(struct pod_state pod, struct stateful_set set)
 {
-	const json_t *metadata = json_object_get(pod, "metadata");
-	const json_t *status = json_object_get(set, "status");
-
-	return json_object_get(metadata, "deletionTimestamp") == NULL &&
-	       json_equal(json_object_get(status, "observedGeneration"),
-		   json_object_get(
-		       json_object_get(set, "metadata"), "generation")) &&
-	       json_equal(json_object_get(status, "updateRevision"),
-		   json_object_get(json_object_get(metadata, "labels"),
-		       "controller-revision-hash"));
+	return !pod.deleting && pod.revision != NULL && set.revision != NULL &&
+	       strcmp(pod.revision, set.revision) == 0;
 }
 
 enum code site_is_settled(const struct site *s, bool *is, struct err *e)
@@ -101,7 +93,7 @@ enum code site_is_settled(const struct site *s, bool *is, struct err *e)
 		 e)) == E_OK &&
 	    (rc = kubectl_get(
 		 &s->kubectl, "pod", DOMAIN_RELEASE "-0", &pod, e)) == E_OK &&
-	    is_of_newest_revision(pod, set))
+	    is_of_newest_revision(pod_state_read(pod), stateful_set_read(set)))
 		rc = kube_node_ready(&s->node, is, e);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
@@ -116,30 +108,23 @@ enum code site_read_mesh(struct site *s, struct err *e)
 	rc = mesh_read(&s->mesh, s->n->context, ISTIO_NS, e);
 	if (rc == E_OK && !s->mesh.has_pods)
 		rc = err_set(e, E_UNAVAILABLE, "%s",
-		    json_array_size(s->mesh.unseen) > 0
-			? json_string_value(json_array_get(s->mesh.unseen, 0))
-			: "cannot read the pods");
+		    s->mesh.unseen.n > 0 ? s->mesh.unseen.v[0]
+					 : "cannot read the pods");
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc, "looking for a mesh in context %s",
 				s->n->context);
 }
 
-static bool any_asks_elsewhere(const json_t *rows)
-{
-	for (size_t i = 0; i < json_array_size(rows); i++) {
-		const json_t *row = json_array_get(rows, i);
-
-		if (json_is_true(json_object_get(row, "ca")) ||
-		    (strcmp(output_string(row, "ca_address"),
-			 OBJECTS_CA_ADDRESS) != 0 &&
-			output_string(row, "pod_signer")[0] == '\0'))
-			return true;
-	}
-	return false;
-}
-
 bool site_has_old_ca(const struct site *s)
 {
-	return s->has_mesh && (any_asks_elsewhere(s->mesh.istiods) ||
-				  any_asks_elsewhere(s->mesh.workloads));
+	if (!s->has_mesh)
+		return false;
+	KUBE_EACH(one, s->mesh.istiods)
+		if (one->ca || strcmp(one->ca_address, OBJECTS_CA_ADDRESS) != 0)
+			return true;
+	KUBE_EACH(one, s->mesh.workloads)
+		if (strcmp(one->ca_address, OBJECTS_CA_ADDRESS) != 0 &&
+		    one->pod_signer[0] == '\0')
+			return true;
+	return false;
 }

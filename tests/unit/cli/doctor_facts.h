@@ -7,6 +7,7 @@
 #include "cli/mesh/doctor/rules.h"
 #include "cli/term/output.h"
 #include "doctor_ca.h"
+#include "doctor_mesh.h"
 
 #define OURS "quorate.quorate-system.svc:8443"
 #define ISTIODS "istiod.istio-system.svc:15012"
@@ -38,10 +39,26 @@
 static struct doctor_ca ca;
 static struct facts f;
 static struct findings r;
+/* The same as the command prints it. */
+static struct {
+	json_t *rows, *findings;
+} report;
 static struct ca_view view;
 static struct ca_cluster clusters[2];
 static struct ca_profile profile;
+/* The components in short, from which finds() makes those of f.mesh. */
+static json_t *istiods, *ztunnels, *workloads;
 static json_t *istiod, *pod;
+/* Objects as kubectl lists them, which finds() reads.  NULL: unseen. */
+static struct {
+	json_t *namespaces;
+	json_t *class_defaults;
+	json_t *envoy_filters;
+	json_t *peer_authentications;
+	json_t *policies;
+	json_t *service_entries;
+	json_t *remote_config;
+} raw;
 
 /* JSON in which ' stands for ". */
 static inline json_t *parse(const char *text)
@@ -73,8 +90,7 @@ static inline json_t *add(json_t *list, const char *text)
 
 static inline json_t *add_pod(const char *members)
 {
-	return change(
-	    add(f.mesh.workloads, "{" PROXY ",'role':'sidecar'}"), members);
+	return change(add(workloads, "{" PROXY ",'role':'sidecar'}"), members);
 }
 
 static inline void put_map(json_t *maps, const char *ns, const struct buf *text)
@@ -86,9 +102,17 @@ static inline void put_map(json_t *maps, const char *ns, const struct buf *text)
 
 static inline void add_namespace(const char *ns, const char *labels)
 {
-	json_object_set_new(f.namespaces, ns, parse(labels));
-	put_map(f.root_maps, ns, &f.roots);
-	put_map(f.crl_maps, ns, &f.crls);
+	json_object_set_new(raw.namespaces, ns, parse(labels));
+	put_map(f.root_maps.by_ns, ns, &f.roots);
+	put_map(f.crl_maps.by_ns, ns, &f.crls);
+}
+
+static inline struct pem_object pem_object_with(struct span pem)
+{
+	const char *copy =
+	    kube_pool_printf(&f.mesh.pool, "%.*s", SPAN_ARG(pem));
+
+	return (struct pem_object){.exists.yes = true, .pem = span_str(copy)};
 }
 
 static inline void make_view(void)
@@ -116,14 +140,13 @@ void before_each(void)
 {
 	struct buf serving FREED = {0};
 
+	istiods = json_array();
+	ztunnels = json_array();
+	workloads = json_array();
 	doctor_ca_new(&ca);
 	make_view();
 	doctor_ca_server(&serving, &ca, 60, HOST);
 	f = (struct facts){.mesh = {.kubectl = {"ctx", "istio-system"},
-			       .istiods = json_array(),
-			       .ztunnels = json_array(),
-			       .workloads = json_array(),
-			       .unseen = json_array(),
 			       .has_pods = true,
 			       .has_ztunnels = true,
 			       .serving = true},
@@ -134,21 +157,22 @@ void before_each(void)
 	    .node_ready = true,
 	    .access = ACCESS_CLOSED,
 	    .view = &view,
-	    .namespaces = json_object(),
-	    .root_maps = json_object(),
-	    .crl_maps = json_object(),
-	    .class_defaults = json_array(),
-	    .envoy_filters = json_array(),
-	    .peer_authentications = parse("[" STRICT "]"),
-	    .destination_rules = json_array(),
-	    .serving = json_stringn((const char *)serving.p, serving.len)};
+	    .destination_rules.read = true};
+	f.root_maps.by_ns = kube_pool_hold(&f.mesh.pool, json_object());
+	f.crl_maps.by_ns = kube_pool_hold(&f.mesh.pool, json_object());
+	f.serving = pem_object_with(buf_span(&serving));
+	memset(&raw, 0, sizeof(raw));
+	raw.namespaces = json_object();
+	raw.class_defaults = json_array();
+	raw.envoy_filters = json_array();
+	raw.peer_authentications = parse("[" STRICT "]");
 	MUST(config_read(&f.node.config, span_str(NODE_YAML), "node", &err));
 	MUST(config_set(&f.node.config, "seal_key.file", "/run/key", &err));
 	buf_add_span(&f.roots, buf_span(&ca.pem));
 	doctor_ca_crl(&f.crls, &ca, 600, 1);
 	add_namespace("istio-system", "{}");
 	add_namespace("shop", "{'istio-injection':'enabled'}");
-	istiod = add(f.mesh.istiods, ISTIOD);
+	istiod = add(istiods, ISTIOD);
 	pod = add_pod("{}");
 	findings_init(&r);
 }
@@ -158,6 +182,31 @@ void after_each(void)
 	findings_free(&r);
 	facts_free(&f);
 	doctor_ca_free(&ca);
+	json_decref(istiods);
+	json_decref(ztunnels);
+	json_decref(workloads);
+	json_decref(raw.namespaces);
+	json_decref(raw.class_defaults);
+	json_decref(raw.envoy_filters);
+	json_decref(raw.peer_authentications);
+	json_decref(raw.policies);
+	json_decref(raw.service_entries);
+	json_decref(raw.remote_config);
+}
+
+static inline void read_objects(void)
+{
+	struct kube_pool *pool = &f.mesh.pool;
+
+	doctor_mesh_fill(&f.mesh, istiods, ztunnels, workloads);
+	f.namespaces = mesh_namespaces_read(pool, raw.namespaces, NULL);
+	f.class_defaults = class_defaults_read(pool, raw.class_defaults);
+	f.envoy_filters = envoy_filters_read(pool, raw.envoy_filters);
+	f.peer_authentications =
+	    peer_authentications_read(pool, raw.peer_authentications);
+	f.policies = authorization_policies_read(pool, raw.policies);
+	f.service_entries = service_entries_read(pool, raw.service_entries);
+	f.remote_configs = mesh_configs_read(pool, raw.remote_config);
 }
 
 /* The checks of all findings, in their order, with spaces between them. */
@@ -169,8 +218,11 @@ static inline void finds(const char *checks)
 
 	findings_free(&r);
 	findings_init(&r);
+	read_objects();
 	MUST(rules_apply(&r, &f, &err));
-	json_array_foreach(r.findings, i, one)
+	report.rows = kube_pool_hold(&r.pool, findings_rows_json(&r));
+	report.findings = kube_pool_hold(&r.pool, findings_json(&r));
+	json_array_foreach(report.findings, i, one)
 	{
 		n += (size_t)snprintf(got + n, sizeof(got) - n, "%s%s",
 		    i > 0 ? " " : "", output_string(one, "check"));
@@ -181,7 +233,7 @@ static inline void finds(const char *checks)
 /* The first row of a kind has "CERTIFICATES REVOCATION". */
 static inline void row_is(const char *kind, const char *want)
 {
-	const json_t *row = output_find(r.rows, "kind", kind);
+	const json_t *row = output_find(report.rows, "kind", kind);
 	char got[100];
 
 	snprintf(got, sizeof(got), "%s %s", output_string(row, "certificates"),
@@ -192,7 +244,8 @@ static inline void row_is(const char *kind, const char *want)
 static inline void command_has(size_t finding, size_t n, const char *text)
 {
 	const char *command = json_string_value(json_array_get(
-	    json_object_get(json_array_get(r.findings, finding), "commands"),
+	    json_object_get(
+		json_array_get(report.findings, finding), "commands"),
 	    n));
 
 	if (command == NULL || strstr(command, text) == NULL)

@@ -3,25 +3,14 @@
 #include <string.h>
 
 #include "ca/model/istiod_names.h"
-#include "cli/mesh/doctor/discovery.h"
 #include "cli/mesh/doctor/rules_parts.h"
-#include "cli/kube/yaml_json.h"
-
-static const json_t *below(const json_t *o, const char *a, const char *b)
-{
-	return json_object_get(json_object_get(o, a), b);
-}
 
 /* ---- Its own CA ---- */
 
 static bool all_pods_have_moved(const struct exam *x)
 {
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach(x->m->workloads, i, row)
-	{
-		if (!address_is_ours(x, output_string(row, "ca_address")))
+	KUBE_EACH(row, x->m->workloads) {
+		if (!address_is_ours(x, row->ca_address))
 			return false;
 	}
 	return x->m->has_pods;
@@ -41,14 +30,14 @@ static void check_own_ca(struct exam *x, struct proxy *p, bool delegated)
 	    "istiod's own CA is on. It issues certificates that quorate cannot "
 	    "revoke, and overwrites the roots and CRLs in every namespace.";
 
-	if (!row_is(p->row, "ca"))
+	if (!p->istiod->ca)
 		return;
 	if (!delegated && x->m->serving && all_pods_have_moved(x))
 		proxy_fix(x, p, findings_find(x->r, &p->s, &turn_off, text),
 		    "pilot.env.ENABLE_CA_SERVER=false");
 	else if (!delegated)
 		cluster_plan_fix(x, findings_find(x->r, &p->s, &migrate, text));
-	else if (mesh_env_is_on(p->row, "PILOT_ENABLE_CA_CRL", true))
+	else if (p->istiod->writes_crls)
 		proxy_fix(x, p,
 		    findings_find(x->r, &p->s, &empties,
 			"istiod keeps emptying the ConfigMap " CRL_MAP
@@ -96,12 +85,11 @@ static void add_list(struct buf *b, const char *option, const struct span *had,
 }
 
 /* The names by which proxies and API servers reach a revision. */
-static json_t *hosts_of(const json_t *istiod)
+static json_t *hosts_of(const struct mesh_istiod *istiod)
 {
 	json_t *hosts = json_pack(
-	    "[o]", json_sprintf("%s.%s.svc", output_string(istiod, "name"),
-		       output_string(istiod, "namespace")));
-	const char *custom = mesh_env(istiod, "ISTIOD_CUSTOM_HOST");
+	    "[o]", json_sprintf("%s.%s.svc", istiod->name, istiod->ns));
+	const char *custom = istiod->custom_hosts;
 
 	while (*custom != '\0') {
 		size_t len = strcspn(custom, ",");
@@ -116,22 +104,18 @@ static json_t *hosts_of(const json_t *istiod)
 }
 
 /* One command for all revisions, because each option replaces its list. */
-static void fix_profile(struct exam *x, json_t *finding,
+static void fix_profile(struct exam *x, struct finding *finding,
     const struct ca_profile *profile, struct span cluster)
 {
 	static const struct ca_profile none;
 	json_auto_t *accounts = json_array(), *hosts = json_array();
-	json_t *istiod;
 	struct buf b = {0};
-	size_t i;
 
-	json_array_foreach(x->m->istiods, i, istiod)
-	{
+	KUBE_EACH(istiod, x->m->istiods) {
 		json_auto_t *own = hosts_of(istiod);
 
 		json_array_append_new(accounts,
-		    json_sprintf("%s/%s", output_string(istiod, "namespace"),
-			output_string(istiod, "account")));
+		    json_sprintf("%s/%s", istiod->ns, istiod->account));
 		json_array_extend(hosts, own);
 	}
 	if (profile == NULL)
@@ -187,7 +171,7 @@ static void report_no_secret(struct exam *x, struct proxy *p)
 	    ENFORCED_YES, false,
 	    "Create it empty, wait until the node has filled it, and restart "
 	    "istiod."};
-	json_t *finding = findings_find(x->r, &p->s, &absent,
+	struct finding *finding = findings_find(x->r, &p->s, &absent,
 	    "There is no Secret istiod-tls, so istiod has no serving "
 	    "certificate and proxies cannot start.");
 	struct buf b = {0};
@@ -218,11 +202,10 @@ static void check_secret(struct exam *x, struct proxy *p, const char *host)
 	const char *fault;
 	struct buf b = {0};
 
-	if (!json_is_string(x->f->serving))
+	if (!x->f->serving.exists.yes)
 		return;
 	fault = faults[pem_compare_serving(
-	    span_str(json_string_value(x->f->serving)), x->roots, host,
-	    x->f->now_s)];
+	    x->f->serving.pem, x->roots, host, x->f->now_s)];
 	if (fault == NULL)
 		return;
 	mesh_command(&b, "quorate status");
@@ -235,7 +218,7 @@ static void check_secret(struct exam *x, struct proxy *p, const char *host)
 
 static void check_serving(struct exam *x, struct proxy *p)
 {
-	json_auto_t *hosts = hosts_of(p->row);
+	json_auto_t *hosts = hosts_of(p->istiod);
 	json_t *host;
 	size_t i;
 
@@ -244,58 +227,58 @@ static void check_serving(struct exam *x, struct proxy *p)
 		if (check_profile(x, p, json_string_value(host)))
 			check_secret(x, p, json_string_value(host));
 	}
-	if (json_is_null(x->f->serving))
+	if (x->f->serving.exists.no)
 		report_no_secret(x, p);
 	x->r->failed = x->r->failed || hosts == NULL;
 }
 
 /* ---- Revisions ---- */
 
-static const char *trust_domain_of(const json_t *config)
+static const char *trust_domain_of(const struct mesh_config *config)
 {
-	const char *name = output_string(config, "trustDomain");
+	const char *name = config->trust_domain;
 
 	return name[0] != '\0' ? name : "cluster.local";
 }
 
 /* New pods get the image with the tag in the values, whatever istiod runs. */
-static unsigned version_of(const struct exam *x, const json_t *istiod)
+static unsigned version_of(
+    const struct exam *x, const struct mesh_istiod *istiod)
 {
-	json_auto_t *tag = json_pack("{s:O?}", "istio_version",
-	    below(json_object_get(istiod, "values"), "global", "tag"));
-	unsigned own = proxy_version(x, istiod), pods = proxy_version(x, tag);
+	unsigned own = proxy_version(x, istiod->istio_version);
+	unsigned pods = proxy_version(x, istiod->injector.tag);
 
 	return pods != 0 && pods < own ? pods : own;
 }
 
-static void note_root_namespace(struct exam *x, const json_t *config)
+static void note_root_namespace(
+    struct exam *x, const struct mesh_config *config)
 {
-	const char *root = output_string(config, "rootNamespace");
-	const json_t *labels = json_object_get(
-	    x->f->namespaces, root[0] != '\0' ? root : x->m->kubectl.ns);
+	const char *root = config->root_namespace;
+	const char *name = root[0] != '\0' ? root : x->m->kubectl.ns;
 
 	if (root[0] != '\0')
 		snprintf(
 		    x->root_namespace, sizeof(x->root_namespace), "%s", root);
-	x->root_unseen |= labels != NULL && !discovery_selects(config, labels);
+	KUBE_EACH(ns, x->f->namespaces)
+		if (strcmp(ns->name, name) == 0 &&
+		    !mesh_config_selects(config, ns->labels))
+			x->root_unseen = true;
 }
 
-static void check_settings(
-    struct exam *x, struct proxy *p, const json_t *config)
+static void check_settings(struct exam *x, struct proxy *p)
 {
-	const json_t *global = below(p->row, "values", "global");
-	json_auto_t *proxy = json_pack(
-	    "{s:O?}", "env", below(config, "defaultConfig", "proxyMetadata"));
+	const struct mesh_config *config = &p->istiod->config;
 	bool delegated, by_csr;
 
 	note_root_namespace(x, config);
 	federation_check_aliases(x, config);
-	p->version = version_of(x, p->row);
+	p->version = version_of(x, p->istiod);
 	p->trust_domain = trust_domain_of(config);
-	p->cluster = output_string(p->row, "cluster");
-	p->cert_provider = output_string(global, "pilotCertProvider");
-	p->audience = output_string(below(global, "sds", "token"), "aud");
-	p->crl_disabled = !mesh_env_is_on(proxy, "PILOT_ENABLE_CA_CRL", true);
+	p->cluster = p->istiod->cluster;
+	p->cert_provider = p->istiod->injector.cert_provider;
+	p->audience = p->istiod->injector.audience;
+	p->crl_disabled = config->crl_disabled;
 	if (!proxy_check_source(x, p))
 		return;
 	delegated = strcmp(p->s.certificates, "delegated") == 0;
@@ -303,30 +286,29 @@ static void check_settings(
 	proxy_check_settings(x, p);
 	check_own_ca(x, p, delegated);
 	/* Those two make istiod's certificate themselves. */
-	if (row_is(p->row, "ca") || by_csr)
+	if (p->istiod->ca || by_csr)
 		return;
 	cluster_check_namespace(x, &p->s, p->cluster);
 	check_serving(x, p);
 }
 
-static void check_revision(struct exam *x, const json_t *istiod)
+static void check_revision(struct exam *x, const struct mesh_istiod *istiod)
 {
 	static const struct check unreadable = {"unread", SEVERITY_UNKNOWN,
 	    ENFORCED_UNKNOWN, false,
 	    "Check that they exist, are valid, and that you may read them."};
-	json_auto_t *config =
-	    yaml_json(span_str(output_string(istiod, "mesh")));
 	struct proxy p = {.origin = OF_ISTIOD,
-	    .row = istiod,
+	    .istiod = istiod,
+	    .chart = &istiod->chart,
 	    .s = {.kind = "istiod",
-		.ns = output_string(istiod, "namespace"),
-		.name = output_string(istiod, "name"),
+		.ns = istiod->ns,
+		.name = istiod->name,
 		.certificates = "unknown",
-		.ca_address = output_string(istiod, "ca_address"),
-		.version = output_string(istiod, "istio_version")}};
+		.ca_address = istiod->ca_address,
+		.version = istiod->istio_version}};
 
-	if (json_is_object(config) && json_object_get(istiod, "values") != NULL)
-		check_settings(x, &p, config);
+	if (istiod->config.state == MESH_CONFIG_READ && istiod->injector.read)
+		check_settings(x, &p);
 	else
 		findings_find(x->r, &p.s, &unreadable,
 		    "The ConfigMaps with istiod's mesh configuration and "
@@ -337,16 +319,16 @@ static void check_revision(struct exam *x, const json_t *istiod)
 /* ---- A remote cluster ---- */
 
 /* The primary's istiod reads the remote's trust domain in the remote. */
-static void check_remote_config(struct exam *x, const char *text)
+static void check_remote_config(
+    struct exam *x, const struct mesh_config *config)
 {
 	static const struct check wrong = {"trust-domain", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false,
 	    "Upgrade this cluster's istiod chart with configMap=true and "
 	    "quorate's trust domain as meshConfig.trustDomain. Then restart "
 	    "the primary's istiod."};
-	json_auto_t *config = yaml_json(span_str(text));
 
-	if (config != NULL && x->trust_domain[0] != '\0' &&
+	if (mesh_config_is_known(config) && x->trust_domain[0] != '\0' &&
 	    strcmp(trust_domain_of(config), x->trust_domain) != 0)
 		findings_find(x->r, NULL, &wrong,
 		    "The primary's istiod takes %s for this cluster's trust "
@@ -355,40 +337,21 @@ static void check_remote_config(struct exam *x, const char *text)
 		    trust_domain_of(config), x->trust_domain);
 }
 
-/* Each revision has its own ConfigMap.  NULL: this is none of them. */
-static const char *mesh_config_in(const json_t *map)
-{
-	const json_t *metadata = json_object_get(map, "metadata");
-
-	if (!row_has(metadata, "name", "istio") &&
-	    json_object_get(
-		json_object_get(metadata, "labels"), "istio.io/rev") == NULL)
-		return NULL;
-	return json_string_value(
-	    json_object_get(json_object_get(map, "data"), "mesh"));
-}
-
 static void check_remote(struct exam *x)
 {
 	static const struct check remote = {"remote-cluster", SEVERITY_NOTE,
 	    ENFORCED_YES, false,
 	    "Run this command for the primary cluster too. Istio's settings, "
 	    "Gateway defaults and EnvoyFilters are checked and changed there."};
-	const json_t *map;
-	size_t i, found = 0;
+	static const struct mesh_config unset = {
+	    .state = MESH_CONFIG_EMPTY, .trust_domain = ""};
 
 	findings_find(x->r, NULL, &remote,
 	    "An istiod in another cluster serves this one.");
-	json_array_foreach(x->f->remote_config, i, map)
-	{
-		const char *text = mesh_config_in(map);
-
-		if (text != NULL)
-			check_remote_config(x, text);
-		found += text != NULL;
-	}
-	if (x->f->remote_config != NULL && found == 0)
-		check_remote_config(x, "");
+	KUBE_EACH(config, x->f->remote_configs)
+		check_remote_config(x, config);
+	if (x->f->remote_configs.read && x->f->remote_configs.n == 0)
+		check_remote_config(x, &unset);
 }
 
 void istiod_check_all(struct exam *x)
@@ -397,16 +360,13 @@ void istiod_check_all(struct exam *x)
 	    ENFORCED_YES, false,
 	    "Install Istio (docs/tutorials/istio.md), or name its namespace "
 	    "with --istio-namespace."};
-	const json_t *istiod;
-	size_t i;
 
-	json_array_foreach(x->m->istiods, i, istiod)
-	{
+	KUBE_EACH(istiod, x->m->istiods) {
 		check_revision(x, istiod);
 	}
-	if (x->m->remote != NULL)
+	if (x->m->is_remote)
 		check_remote(x);
-	else if (i == 0)
+	else if (x->m->istiods.n == 0)
 		findings_find(x->r, NULL, &none,
 		    "No istiod was found in namespace %s, nor a link to one in "
 		    "another cluster.",

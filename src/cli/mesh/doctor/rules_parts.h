@@ -7,12 +7,11 @@
 #include "cli/kube/mesh_commands.h"
 #include "cli/term/output.h"
 
-#define CRL_DIRECTORY "/var/run/secrets/istio/crl"
 #define ADDRESS_SIZE 600
 
 /* The last text that was compared: most namespaces have the same. */
 struct compared {
-	const json_t *text;
+	const uint8_t *text;
 	enum pem_state state;
 };
 
@@ -27,7 +26,7 @@ struct exam {
 	struct span roots, crls; /* the CA's; empty: not known */
 	struct compared last_roots, last_crls;
 	struct {
-		const json_t *text;
+		const uint8_t *text;
 		json_t *issuers; /* as pem_void_issuers gives them; owned */
 	} last_voided;
 };
@@ -42,7 +41,9 @@ enum origin {
 struct proxy {
 	struct subject s;
 	enum origin origin;
-	const json_t *row; /* of the mesh */
+	const struct mesh_istiod *istiod; /* only OF_ISTIOD */
+	const struct mesh_chart *chart;   /* NULL for OF_PODS */
+	const struct workload *pods;      /* only OF_PODS */
 	bool ztunnel;
 	unsigned version; /* 0: not known */
 	const char *trust_domain, *cluster, *cert_provider, *audience;
@@ -82,10 +83,10 @@ bool proxy_check_source(struct exam *x, struct proxy *p);
 void proxy_check_settings(struct exam *x, struct proxy *p);
 /* Adds the command that changes a Helm value of the proxy's chart or, for
  * running pods, restarts them.  values NULL: there is no such value. */
-void proxy_fix(
-    struct exam *x, const struct proxy *p, json_t *finding, const char *values);
-/* That of the row, or else the assumed one; 0: not known. */
-unsigned proxy_version(const struct exam *x, const json_t *row);
+void proxy_fix(struct exam *x, const struct proxy *p, struct finding *finding,
+    const char *values);
+/* That version, or else the assumed one; 0: not known. */
+unsigned proxy_version(const struct exam *x, const char *text);
 bool address_is_ours(const struct exam *x, const char *address);
 
 /* ---- rules_cluster.c: quorate's own settings for this cluster ---- */
@@ -102,7 +103,7 @@ void cluster_check_agent(
 const struct ca_cluster *cluster_of(const struct exam *x, const char *id);
 /* "helm upgrade ... --reuse-values " of quorate's chart. */
 void cluster_chart_command(struct buf *b, const struct exam *x);
-void cluster_plan_fix(struct exam *x, json_t *finding);
+void cluster_plan_fix(struct exam *x, struct finding *finding);
 
 /* ---- rules_istiod.c ---- */
 
@@ -145,6 +146,6 @@ void mtls_check(struct exam *x); /* after istiod_check_all */
 /* ---- rules_federation.c ---- */
 
 void federation_check(struct exam *x); /* after istiod_check_all */
-void federation_check_aliases(struct exam *x, const json_t *config);
+void federation_check_aliases(struct exam *x, const struct mesh_config *config);
 
 #endif

@@ -6,50 +6,35 @@
 
 #include "cli/change/everywhere.h"
 #include "cli/mesh/migrate/migrate_plan.h"
-#include "cli/kube/mesh_parts.h"
 #include "cli/session/view.h"
 
 /* ---- One cluster ---- */
-
-static void add_members(json_t *texts, const json_t *rows, const char *member)
-{
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(rows, i, one)
-	{
-		texts_add(texts, output_string(one, member));
-	}
-}
 
 /* Namespaces that are in the mesh by a label may have no proxy to show for it:
  * ambient pods have none, and a CronJob's pods come and go. */
 static void read_namespaces(struct site *s)
 {
-	static const char *const words[] = {"namespaces",
-	    ("--output=go-template={{range .items}}{{$m := .metadata}}"
-	     "{{range $k, $v := $m.labels}}{{if or (eq $k \"istio.io/rev\") "
-	     "(eq (print $k \"=\" $v) \"istio-injection=enabled\" "
-	     "\"istio.io/dataplane-mode=ambient\")}}{{$m.name}} "
-	     "{{end}}{{end}}{{end}}"),
-	    NULL};
-	char *text = mesh_get_text(&s->mesh, "namespaces", words);
-	char *rest = text, *name;
+	struct kube_texts labeled = mesh_list_labeled(&s->mesh);
 
-	add_members(s->namespaces, s->mesh.workloads, "namespace");
-	add_members(s->namespaces, s->mesh.ztunnels, "namespace");
-	while ((name = strsep(&rest, " \n")) != NULL)
-		texts_add(s->namespaces, name);
-	free(text);
+	KUBE_EACH(one, s->mesh.workloads)
+		texts_add(s->namespaces, one->ns);
+	KUBE_EACH(one, s->mesh.ztunnels)
+		texts_add(s->namespaces, one->ns);
+	KUBE_EACH(name, labeled)
+		texts_add(s->namespaces, *name);
 }
 
 /* The first is the name by which other clusters know it. */
 static void read_ids(struct site *s)
 {
-	add_members(s->ids, s->mesh.istiods, "cluster");
-	texts_add(s->ids, output_string(s->mesh.remote, "cluster"));
-	add_members(s->ids, s->mesh.workloads, "cluster");
-	add_members(s->ids, s->mesh.ztunnels, "cluster");
+	KUBE_EACH(one, s->mesh.istiods)
+		texts_add(s->ids, one->cluster);
+	if (s->mesh.is_remote)
+		texts_add(s->ids, s->mesh.remote.cluster);
+	KUBE_EACH(one, s->mesh.workloads)
+		texts_add(s->ids, one->cluster);
+	KUBE_EACH(one, s->mesh.ztunnels)
+		texts_add(s->ids, one->cluster);
 }
 
 static const char *id_of(const struct site *s)
@@ -85,8 +70,6 @@ static void site_free(struct site *s)
 	kube_node_close(&s->node);
 	json_decref(s->ids);
 	json_decref(s->namespaces);
-	json_decref(s->roots);
-	json_decref(s->istio_csrs);
 	json_decref(s->without_crls);
 	memset(s, 0, sizeof(*s));
 }
@@ -103,11 +86,8 @@ static enum code add_site(struct plan *p, const struct cli_args *a,
 		    sizeof(s->context) - 1);
 	s->ids = json_array();
 	s->namespaces = json_array();
-	s->roots = json_object();
-	s->istio_csrs = json_array();
 	s->without_crls = json_array();
-	if (s->ids == NULL || s->namespaces == NULL || s->roots == NULL ||
-	    s->istio_csrs == NULL || s->without_crls == NULL)
+	if (s->ids == NULL || s->namespaces == NULL || s->without_crls == NULL)
 		return err_nomem(e);
 	rc = mesh_read(&s->mesh, s->context, p->istio_ns, e);
 	if (rc != E_OK)
@@ -140,7 +120,7 @@ static enum code refuse(
 
 static enum code refuse_remote(const struct site *s, struct err *e)
 {
-	const char *primaries = output_string(s->mesh.remote, "primaries");
+	const char *primaries = s->mesh.remote.primaries;
 	struct buf command = {0};
 	char text[200];
 
@@ -162,18 +142,17 @@ static enum code refuse_no_istiod(const struct site *s, struct err *e)
 	struct buf command = {0};
 	char text[250];
 
-	if (json_array_size(m->workloads) + json_array_size(m->ztunnels) > 0)
+	if (m->workloads.n + m->ztunnels.n > 0)
 		return err_set(e, E_NOTFOUND,
 		    "no istiod runs in namespace %s of context %s, but Istio's "
 		    "proxies run there. Name istiod's namespace with "
 		    "--istio-namespace",
 		    m->kubectl.ns, s->context);
-	if (json_array_size(m->unseen) > 0)
+	if (m->unseen.n > 0)
 		return err_set(e, E_NOTFOUND,
 		    "no istiod runs in namespace %s of context %s, and whether "
 		    "it has a mesh is unknown: %s",
-		    m->kubectl.ns, s->context,
-		    json_string_value(json_array_get(m->unseen, 0)));
+		    m->kubectl.ns, s->context, m->unseen.v[0]);
 	snprintf(text, sizeof(text),
 	    "no istiod runs in namespace %.63s, and no proxy in the cluster: "
 	    "nothing to migrate (docs/tutorials/istio.md installs a mesh). To "
@@ -181,19 +160,15 @@ static enum code refuse_no_istiod(const struct site *s, struct err *e)
 	    m->kubectl.ns);
 	mesh_command(&command,
 	    "kubectl --context %q delete configmap --all-namespaces "
-	    "--field-selector=metadata.name=" PLAN_ROOT_MAP,
+	    "--field-selector=metadata.name=" ROOT_MAP,
 	    s->context);
 	return refuse(e, E_NOTFOUND, text, &command);
 }
 
 static bool is_external(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
-	json_array_foreach(plan_istiods(p), i, one)
-	{
-		if (json_is_true(json_object_get(one, "external")))
+	EACH_ISTIOD(p, one) {
+		if (one->external)
 			return true;
 	}
 	return false;
@@ -202,22 +177,16 @@ static bool is_external(const struct plan *p)
 /* With this Secret, istiod takes its settings from another cluster. */
 static bool has_config_cluster(struct site *s)
 {
-	static const char *const words[] = {
-	    "secret", "istio-kubeconfig", "--output=name", NULL};
-	char *text = mesh_get_text(&s->mesh, "istio-kubeconfig", words);
-	bool has = text != NULL && text[0] != '\0';
-
-	free(text);
-	return has;
+	return mesh_has_secret(&s->mesh, "istio-kubeconfig").yes;
 }
 
 static enum code check_primary(struct plan *p, struct err *e)
 {
 	struct site *s = &p->sites[0];
 
-	if (s->mesh.remote != NULL)
+	if (s->mesh.is_remote)
 		return refuse_remote(s, e);
-	if (json_array_size(s->mesh.istiods) == 0)
+	if (s->mesh.istiods.n == 0)
 		return refuse_no_istiod(s, e);
 	if (is_external(p) && has_config_cluster(s))
 		return err_set(e, E_CONFLICT,
@@ -237,17 +206,19 @@ static enum code check_remote(struct plan *p, json_t *named, struct err *e)
 {
 	struct site *s = &p->sites[p->sites_n - 1];
 	const struct mesh *primary = &p->sites[0].mesh;
-	bool has_istiod = json_array_size(s->mesh.istiods) > 0;
+	bool has_istiod = s->mesh.istiods.n > 0;
 
-	if (s->mesh.remote == NULL && s->mesh.unreliable)
+	if (s->mesh.pool.failed)
+		return err_nomem(e);
+	if (!s->mesh.is_remote && s->mesh.unreliable)
 		return err_set(e, E_UNAVAILABLE, "context %s: %s", s->context,
-		    json_string_value(json_array_get(s->mesh.unseen, 0)));
-	if (s->mesh.remote == NULL && !has_istiod)
+		    s->mesh.unseen.v[0]);
+	if (!s->mesh.is_remote && !has_istiod)
 		return err_set(e, E_INVAL,
 		    "context %s is not a remote cluster: it has no Service in "
 		    "namespace %s and no webhook that lead to an istiod",
 		    s->context, p->istio_ns);
-	if (s->mesh.remote != NULL && has_istiod)
+	if (s->mesh.is_remote && has_istiod)
 		return err_set(e, E_CONFLICT,
 		    "the remote cluster of context %s runs its own injector "
 		    "(istiodRemote.enabledLocalInjectorIstiod), for which "
@@ -255,7 +226,7 @@ static enum code check_remote(struct plan *p, json_t *named, struct err *e)
 		    "is no plan: see docs/how-to/migrate-from-istiod.md",
 		    s->context);
 	if (primary->has_remote_secrets &&
-	    !texts_have(primary->remote_secrets, id_of(s)))
+	    !kube_texts_have(primary->remote_secrets, id_of(s)))
 		return err_set(e, E_INVAL,
 		    "Istio calls the cluster of context %s \"%s\", and context "
 		    "%s has no remote secret of that name. Leave it out of "
@@ -279,8 +250,6 @@ static enum code check_all_named(
     const struct plan *p, const json_t *named, struct err *e)
 {
 	const struct mesh *m = &p->sites[0].mesh;
-	const json_t *one;
-	size_t i;
 
 	if (is_external(p) && !m->has_remote_secrets &&
 	    json_array_size(named) == 0)
@@ -290,9 +259,8 @@ static enum code check_all_named(
 		    "namespace "
 		    "%s, or name every remote with --remote-context",
 		    p->istio_ns);
-	json_array_foreach(m->remote_secrets, i, one)
-	{
-		const char *name = json_string_value(one);
+	KUBE_EACH(one, m->remote_secrets) {
+		const char *name = *one;
 
 		if (texts_have(named, name))
 			continue;
@@ -385,14 +353,10 @@ static void read_dependents(struct plan *p, struct session *s)
 {
 	const struct ca_view *v;
 	struct client *c = NULL;
-	const json_t *one;
-	size_t i;
 
-	json_array_foreach(p->sites[0].mesh.remote_secrets, i, one)
-	{
-		if (!is_in_plan(p, json_string_value(one)) &&
-		    !is_registered(p, json_string_value(one)))
-			texts_add(p->dependents, json_string_value(one));
+	KUBE_EACH(one, p->sites[0].mesh.remote_secrets) {
+		if (!is_in_plan(p, *one) && !is_registered(p, *one))
+			texts_add(p->dependents, *one);
 	}
 	if (session_seen(s, &v, NULL) != E_OK ||
 	    everywhere_client(s, v, &c, NULL) != E_OK) {
@@ -400,7 +364,7 @@ static void read_dependents(struct plan *p, struct session *s)
 			     "still need the old CA. Check before step 7");
 		return;
 	}
-	for (i = 0; i < client_servers(c); i++)
+	for (size_t i = 0; i < client_servers(c); i++)
 		ask_node(p, c, i);
 	client_close(c);
 }
@@ -430,11 +394,11 @@ static void read_view(struct plan *p, struct cli_args *a)
 }
 
 static enum code check_domain(
-    const json_t *istiod, const char *ours, struct err *e)
+    const struct mesh_istiod *istiod, const char *ours, struct err *e)
 {
 	const char *theirs = plan_trust_domain(istiod);
 
-	if (ours[0] == '\0' || json_object_get(istiod, "mesh") == NULL ||
+	if (ours[0] == '\0' || istiod->config.state == MESH_CONFIG_UNSEEN ||
 	    strcmp(theirs, ours) == 0)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
@@ -447,12 +411,9 @@ static enum code check_domain(
 static enum code check_domains(const struct plan *p, struct err *e)
 {
 	const char *domain = output_string(p->view, "trust_domain");
-	const json_t *one;
 	enum code rc = E_OK;
-	size_t i;
 
-	json_array_foreach(plan_istiods(p), i, one)
-	{
+	EACH_ISTIOD(p, one) {
 		EACH_SITE(p, s)
 		{
 			if (rc == E_OK && s->has_chart)
@@ -469,18 +430,14 @@ static enum code check_domains(const struct plan *p, struct err *e)
 
 static void take_unseen(const struct plan *p)
 {
-	const json_t *one;
-	size_t i;
-
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->mesh.unseen, i, one)
-		{
+		KUBE_EACH(one, s->mesh.unseen) {
 			if (s == p->sites)
-				plan_note(p, "%s", json_string_value(one));
+				plan_note(p, "%s", *one);
 			else
-				plan_note(p, "context %s: %s", s->context,
-				    json_string_value(one));
+				plan_note(
+				    p, "context %s: %s", s->context, *one);
 		}
 	}
 }
@@ -514,6 +471,11 @@ enum code plan_read(struct plan *p, struct cli_args *a, struct err *e)
 	read_view(p, a);
 	plan_read_trust(p);
 	take_unseen(p);
+	EACH_SITE(p, s)
+	{
+		if (s->mesh.pool.failed)
+			return err_nomem(e);
+	}
 	return check_domains(p, e);
 }
 
