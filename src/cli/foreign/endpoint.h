@@ -26,8 +26,9 @@ enum code endpoint_open_list(
 /* Warns if Envoy cannot use one of b's roots. */
 void endpoint_warn_envoy(
     FILE *f, const struct ca_view *v, const struct ca_bundle *b);
-/* Adds to the bundles of session_view what only a node knows: the roots that
- * were fetched, and its last fetch.  Unless one is *polled, it adds nothing. */
+/* Adds to the rows of json_trust_bundle() what only a node knows: the roots
+ * that were fetched, and its last fetch.  Unless one is *polled, it adds
+ * nothing. */
 enum code endpoint_add_status(
     struct session *s, json_t *bundles, bool *polled, struct err *e) MUST_CHECK;
 

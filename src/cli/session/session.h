@@ -44,7 +44,7 @@ struct session {
 	bool urgent;  /* a revocation: it goes on if nothing can be kept */
 	json_t *kept; /* what trust.json holds; NULL: nothing */
 	const char *shown_by; /* the server that showed the newest of it */
-	json_t *answers;      /* what session_view and session_get gave */
+	json_t *answers;      /* what session_get gave */
 	struct buf views;     /* pointers to those that it gave out */
 	struct node_status *statuses; /* and session_status; a list */
 	struct err doubt; /* why trust could not be replayed, though that did
@@ -176,10 +176,6 @@ enum code trust_check_root(
 /* The same for any one of the certificates in a user's file. */
 enum code trust_check_root_file(
     const struct ca_view *v, const char *path, struct err *e) MUST_CHECK;
-/* The same as JSON: docs/reference/http-api.md, GET /v1/view, without tokens
- * and CRLs. *out is the session's, and stays. */
-enum code session_view(
-    struct session *s, json_t **out, struct err *e) MUST_CHECK;
 
 /* proof.c: an entry, and that it is in the log by a head that a majority of the
  * voters signed; witnessed: and that the log's witnesses were shown.  *out and

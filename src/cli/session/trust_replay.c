@@ -446,15 +446,3 @@ enum code session_confirm(struct session *s, json_t **head, struct err *e)
 				s, *head, number, client_answered(s->client), e)
 			  : rc;
 }
-
-enum code session_view(struct session *s, json_t **out, struct err *e)
-{
-	const struct ca_view *v;
-	enum code rc = session_trust(s, &v, e);
-
-	if (rc != E_OK)
-		return rc;
-	*out = json_view(v);
-	rc = session_keep(s, *out, e);
-	return rc == E_OK && json_failed(*out) ? err_nomem(e) : rc;
-}

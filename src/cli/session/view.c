@@ -9,7 +9,6 @@
 #include "base/values.h"
 #include "cli/term/look.h"
 #include "cli/term/near.h"
-#include "cli/term/output.h"
 #include "json/json.h"
 
 /* Nothing has that name.  n has tried all that there are. */
@@ -234,41 +233,4 @@ static size_t host_len(const char *s)
 bool server_same_host(const char *a, const char *b)
 {
 	return span_eq(span_of(a, host_len(a)), span_of(b, host_len(b)));
-}
-
-static bool removed(const json_t *row)
-{
-	return json_is_true(json_object_get(row, "removed"));
-}
-
-json_t *view_named(json_t *view, const char *list, const char *name)
-{
-	return output_find(view_live(view, list), "name", name);
-}
-
-json_t *view_live(json_t *view, const char *list)
-{
-	json_t *rows = json_object_get(view, list), *out = json_array(), *row;
-	char name[40];
-	size_t i;
-
-	json_array_foreach(rows, i, row) if (!removed(row))
-	    json_array_append(out, row);
-	snprintf(name, sizeof(name), "live %s", list);
-	json_object_set_new(view, name, out);
-	return json_object_get(view, name);
-}
-
-size_t view_spans(const json_t *list, struct span *out, size_t max)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < json_array_size(list) && n < max; i++) {
-		const json_t *row = json_array_get(list, i);
-
-		if (json_is_string(row))
-			out[n++] = span_of(
-			    json_string_value(row), json_string_length(row));
-	}
-	return n;
 }

@@ -2,8 +2,6 @@
 #ifndef QUORATE_CLI_VIEW_H
 #define QUORATE_CLI_VIEW_H
 
-#include <jansson.h>
-
 #include "ca/ca.h"
 
 /* Results borrow from the view, and are never ones that were removed.  A name
@@ -45,9 +43,5 @@ bool view_node_server(const struct ca_node *n, char *out, size_t size);
 /* As a line of the file `servers`.  False: there is no host, or no room. */
 bool server_name(struct span host, uint32_t port, char *out, size_t size);
 bool server_same_host(const char *a, const char *b);
-
-json_t *view_named(json_t *view, const char *list, const char *name);
-json_t *view_live(json_t *view, const char *list);
-size_t view_spans(const json_t *list, struct span *out, size_t max);
 
 #endif

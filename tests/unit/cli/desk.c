@@ -141,7 +141,6 @@ static enum code get(struct session *s, const char *path, struct buf *out)
 
 enum code __wrap_session_trust(
     struct session *s, const struct ca_view **out, struct err *e);
-enum code __wrap_session_view(struct session *s, json_t **out, struct err *e);
 enum code __wrap_session_confirm(
     struct session *s, json_t **head, struct err *e);
 
@@ -239,10 +238,57 @@ static void take_bundle(struct ca_bundle *b, const json_t *row)
 	size_t i;
 
 	*b = (struct ca_bundle){.trust_domain = json_text(row, "trust_domain"),
+	    .cross = decoded(json_object_get(row, "cross")),
+	    .of = strstr(output_string(row, "of"), "root") != NULL
+		      ? CA_BUNDLE_NEXT
+		      : CA_BUNDLE_OTHERS,
 	    .sequence = output_number(row, "sequence")};
 	json_array_foreach(json_object_get(row, "certs"), i, cert)
 	{
 		b->certs[b->certs_n++] = decoded(cert);
+	}
+}
+
+static void take_profile(struct ca_profile *p, const json_t *row)
+{
+	*p = (struct ca_profile){.name = json_text(row, "name"),
+	    .doors = json_array_size(json_object_get(row, "doors")) > 0};
+	p->clusters_n = texts_of(row, "clusters", p->clusters);
+	p->accounts_n = texts_of(row, "accounts", p->accounts);
+	p->dns_n = texts_of(row, "dns", p->dns);
+}
+
+/* Over the values of VIEW. */
+static void take_policy(struct ca_policy *p, const json_t *o)
+{
+	uint32_t admins = (uint32_t)output_number(o, "admin_signatures");
+
+	*p = (struct ca_policy){.version = 3,
+	    .ttl_default_s = 86400,
+	    .ttl_max_s = 86400,
+	    .renew_max_s = 86400,
+	    .issuer_settle_ms = 120000,
+	    .admin_signatures = admins > 0 ? admins : 1,
+	    .cluster_signatures =
+		(uint32_t)output_number(o, "cluster_signatures"),
+	    .offline_window_s = output_number(o, "offline_window_s"),
+	    .retention_s = 2592000,
+	    .witnesses = {span_str("a"), span_str("b")},
+	    .witnesses_n = 2};
+}
+
+/* One without certificates gets an empty one. */
+static void take_upstream(struct ca_upstream *u, const json_t *o)
+{
+	const json_t *certs = json_object_get(o, "certs");
+
+	*u = (struct ca_upstream){.certs_n = o != NULL,
+	    .anchor = span_eq_str(json_text(o, "anchor"), "corporate")
+			  ? CA_ANCHOR_CORPORATE
+			  : CA_ANCHOR_OWN};
+	for (size_t i = 0; i < json_array_size(certs); i++) {
+		u->certs[i] = decoded(json_array_get(certs, i));
+		u->certs_n = i + 1;
 	}
 }
 
@@ -273,34 +319,18 @@ static void take_shown(struct session *s, struct ca_view *view)
 	TAKE(nodes, struct ca_node, take_node);
 	TAKE(operators, struct ca_operator, take_operator);
 	TAKE(bundles, struct ca_bundle, take_bundle);
+	TAKE(profiles, struct ca_profile, take_profile);
+	take_policy(&view->policy, json_object_get(shown, "policy"));
+	take_upstream(&view->upstream, json_object_get(shown, "upstream"));
 }
 
 enum code __wrap_session_trust(
     struct session *s, const struct ca_view **out, struct err *e)
 {
 	static struct ca_view view = {.level = CA_LEVEL_1_0};
-	static struct ca_profile web; /* as in desk.h */
 	static struct buf root, crl;
 
 	take_shown(s, &view);
-	web = (struct ca_profile){.name = span_str("web"),
-	    .clusters = {span_str("east")},
-	    .clusters_n = 1,
-	    .accounts = {span_str("shop/web")},
-	    .accounts_n = 1,
-	    .dns = {span_str("a.example"), span_str("*.b.example")},
-	    .dns_n = 2};
-	view.policy = (struct ca_policy){.version = 3, /* as in desk.h */
-	    .ttl_default_s = 86400,
-	    .ttl_max_s = 86400,
-	    .renew_max_s = 86400,
-	    .issuer_settle_ms = 120000,
-	    .admin_signatures = 1,
-	    .retention_s = 2592000,
-	    .witnesses = {span_str("a"), span_str("b")},
-	    .witnesses_n = 2};
-	view.profiles = &web;
-	view.profiles_n = 1;
 	buf_clear(&root);
 	*out = &view;
 	(void)get(s, "/v1/crl?issuer=root", &crl);
@@ -314,11 +344,6 @@ enum code __wrap_session_trust(
 	if (!pki_ca_crypto().root(NULL, view.root_cert, &view.root, NULL))
 		view.root = (struct ca_cert_facts){0};
 	return E_OK;
-}
-
-enum code __wrap_session_view(struct session *s, json_t **out, struct err *e)
-{
-	return session_get(s, "/v1/view", out, e);
 }
 
 enum code __wrap_session_confirm(

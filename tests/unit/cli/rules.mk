@@ -1,7 +1,7 @@
 # Commands run against the client tests' server.
 $(TESTS_cli): $(B)/obj/tests/unit/client/fake.o
 # Commands are tested on views made up by desk.c; test_session has the real one.
-DESK_VIEW := -Wl,--wrap=session_trust,--wrap=session_view,--wrap=session_confirm,--wrap=session_prove \
+DESK_VIEW := -Wl,--wrap=session_trust,--wrap=session_confirm,--wrap=session_prove \
 	-Wl,--wrap=review_own,--wrap=foresight_make
 # There the number of a mark is known before a command draws it, what a command
 # signs comes into a log, and nobody waits.

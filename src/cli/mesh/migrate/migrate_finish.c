@@ -7,6 +7,7 @@
 #include "ca/model/istiod_names.h"
 #include "cli/mesh/migrate/migrate_plan.h"
 #include "cli/session/view.h"
+#include "json/json.h"
 
 /* ---- The names of istiod ---- */
 
@@ -49,31 +50,26 @@ static json_t *list_hosts(const struct plan *p)
 
 /* ---- The profile, which all clusters share ---- */
 
-static json_t *copy_list(const struct plan *p, const char *name)
+/* An empty one if there is none. */
+static const struct ca_profile *profile_of(const struct plan *p)
 {
-	json_t *list = json_array();
+	static const struct ca_profile none;
 
-	json_array_extend(list, json_object_get(plan_profile(p), name));
-	return list;
+	return plan_profile(p) != NULL ? plan_profile(p) : &none;
 }
 
 /* Adds to dns the hosts that the node does not put into istiod-tls with the
  * profile as it is.  Returns whether there are any. */
 static bool add_missing_hosts(const struct plan *p, json_t *dns)
 {
-	const json_t *had = plan_profile(p), *one;
+	const json_t *one;
 	struct istiod_names *names = calloc(1, sizeof(*names));
-	struct ca_profile profile = {0};
 	json_auto_t *hosts = list_hosts(p);
 	bool any = names == NULL;
 	size_t i;
 
-	profile.accounts_n = view_spans(
-	    json_object_get(had, "accounts"), profile.accounts, CA_LIST_MAX);
-	profile.dns_n =
-	    view_spans(json_object_get(had, "dns"), profile.dns, CA_LIST_MAX);
 	if (names != NULL)
-		istiod_names_of(names, &profile);
+		istiod_names_of(names, profile_of(p));
 	json_array_foreach(hosts, i, one)
 	{
 		bool has = false;
@@ -91,23 +87,18 @@ static bool add_missing_hosts(const struct plan *p, json_t *dns)
 
 static bool omits_cluster(const struct plan *p)
 {
-	const json_t *clusters = json_object_get(plan_profile(p), "clusters");
-
-	return json_array_size(clusters) > 0 &&
-	       !texts_have(clusters, p->sites[0].name);
+	return !ca_profile_is_in(profile_of(p), span_str(p->sites[0].name));
 }
 
 /* The node keeps the Secret in the namespace of the first account. */
 static bool is_profile_usable(const struct plan *p)
 {
-	const json_t *profile = plan_profile(p);
-	const char *first = json_string_value(
-	    json_array_get(json_object_get(profile, "accounts"), 0));
-	size_t len = strlen(p->istio_ns);
+	const struct ca_profile *profile = profile_of(p);
+	struct span first = profile->accounts[0];
 
-	return json_array_size(json_object_get(profile, "doors")) == 0 &&
-	       (first == NULL || (strncmp(first, p->istio_ns, len) == 0 &&
-				     first[len] == '/'));
+	return profile->doors == 0 &&
+	       (profile->accounts_n == 0 ||
+		   (span_skip(&first, p->istio_ns) && span_skip(&first, "/")));
 }
 
 static bool is_profile_complete(const struct plan *p)
@@ -119,9 +110,10 @@ static bool is_profile_complete(const struct plan *p)
 /* Each option replaces its list, so each starts with what the profile has. */
 static void profile_command(struct buf *b, const struct plan *p)
 {
-	json_auto_t *accounts = copy_list(p, "accounts");
-	json_auto_t *dns = copy_list(p, "dns");
-	json_auto_t *clusters = copy_list(p, "clusters");
+	const struct ca_profile *had = profile_of(p);
+	json_auto_t *accounts = json_spans(had->accounts, had->accounts_n);
+	json_auto_t *dns = json_spans(had->dns, had->dns_n);
+	json_auto_t *clusters = json_spans(had->clusters, had->clusters_n);
 
 	EACH_ISTIOD(p, one) {
 		const char *account = one->account;
@@ -153,12 +145,11 @@ static void profile_command(struct buf *b, const struct plan *p)
  * signatures are collected beforehand, also if the policy is not known yet. */
 static bool signs_ahead(const struct plan *p)
 {
-	const json_t *policy = json_object_get(p->view, "policy");
-	uint64_t wanted = output_number(policy, "cluster_signatures");
+	const struct ca_admin set = {.kind = CA_ADMIN_SET_PROFILE};
 
-	if (wanted == 0)
-		wanted = output_number(policy, "admin_signatures");
-	return (wanted > 1 || p->view == NULL) && !is_profile_complete(p) &&
+	return (p->view == NULL ||
+		   ca_signatures_for(&p->view->policy, &set, 1) > 1) &&
+	       !is_profile_complete(p) &&
 	       (istio_csr_runs(p) || p->certificate[0] != '\0');
 }
 

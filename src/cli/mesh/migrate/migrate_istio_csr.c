@@ -25,21 +25,19 @@ bool istio_csr_may_run(const struct plan *p)
  * and then takes over the roots and CRLs. */
 static bool takes_over_early(const struct plan *p, const struct site *s)
 {
-	const json_t *profile = plan_profile(p);
-	const json_t *clusters = json_object_get(profile, "clusters");
+	const struct ca_profile *profile = plan_profile(p);
 	bool primary = s == p->sites;
 
-	if (profile == NULL ||
-	    json_array_size(json_object_get(profile, "doors")) > 0 ||
-	    step_restarts.is_done(p))
+	if (profile == NULL || profile->doors != 0 || step_restarts.is_done(p))
 		return false;
 	if (!primary && !(s->has_chart && s->node.config.kubernetes_istiod))
 		return false;
 	if (s->istio_csrs.n == 0 && !(primary && p->certificate[0] != '\0'))
 		return false;
 	/* A cluster that is named and served has been through step 6. */
-	return json_array_size(clusters) == 0 ||
-	       (texts_have(clusters, s->name) && !p->serves_ours);
+	return profile->clusters_n == 0 ||
+	       (ca_profile_is_in(profile, span_str(s->name)) &&
+		   !p->serves_ours);
 }
 
 bool istio_csr_review(const struct plan *p)

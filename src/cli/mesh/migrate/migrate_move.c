@@ -118,16 +118,17 @@ static void review_ztunnel(
 /* Counts the nodes that step 1 has yet to add, too. */
 static void review_quorum(const struct plan *p)
 {
-	const json_t *nodes = view_live(p->view, "nodes");
-	const json_t *policy = json_object_get(p->view, "policy");
-	size_t n = json_array_size(nodes);
+	size_t n = 0;
 
+	for (size_t i = 0; p->view != NULL && i < p->view->nodes_n; i++)
+		n += !p->view->nodes[i].removed;
 	EACH_SITE(p, s)
 	{
-		if (output_find(nodes, "cluster", s->name) == NULL)
+		if (!plan_has_node(p, s->name))
 			n++;
 	}
-	if (n == 2 && output_number(policy, "offline_window_s") == 0)
+	if (n == 2 &&
+	    (p->view == NULL || p->view->policy.offline_window_s == 0))
 		plan_note(p,
 		    "with only two nodes, the loss of either stops issuance in "
 		    "both clusters. Before step 4, set an offline window "

@@ -137,20 +137,30 @@ bool plan_is_pod_of(
 	       strcmp(name + 10, ztunnel->name) == 0;
 }
 
-const json_t *plan_profile(const struct plan *p)
+const struct ca_profile *plan_profile(const struct plan *p)
 {
-	return view_named(p->view, "profiles", ISTIOD_PROFILE);
+	return p->view != NULL
+		   ? ca_view_profile(p->view, span_str(ISTIOD_PROFILE))
+		   : NULL;
 }
 
-const json_t *plan_others(const struct plan *p)
+bool plan_has_node(const struct plan *p, const char *cluster)
 {
-	const json_t *b = output_find(json_object_get(p->view, "bundles"),
-	    "trust_domain", output_string(p->view, "trust_domain"));
+	for (size_t i = 0; p->view != NULL && i < p->view->nodes_n; i++)
+		if (!p->view->nodes[i].removed &&
+		    span_eq_str(p->view->nodes[i].cluster, cluster))
+			return true;
+	return false;
+}
 
-	return json_array_size(json_object_get(b, "certs")) > 0 &&
-		       strstr(output_string(b, "of"), "root") == NULL
-		   ? b
-		   : NULL;
+const struct ca_bundle *plan_others(const struct plan *p)
+{
+	const struct ca_bundle *b =
+	    p->view != NULL ? ca_view_bundle(p->view, p->view->trust_domain)
+			    : NULL;
+
+	return b != NULL && b->certs_n > 0 && b->of == CA_BUNDLE_OTHERS ? b
+									: NULL;
 }
 
 bool plan_has_taken_over(const struct plan *p, const struct site *s)

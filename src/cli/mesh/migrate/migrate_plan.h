@@ -6,6 +6,7 @@
 #ifndef QUORATE_CLI_MIGRATE_PLAN_H
 #define QUORATE_CLI_MIGRATE_PLAN_H
 
+#include "ca/ca.h"
 #include "cli/kube/kube_node.h"
 #include "cli/kube/mesh_commands.h"
 #include "cli/kube/mesh_trust.h"
@@ -37,8 +38,9 @@ struct plan {
 	 * together, because one injector sets the CA address for all. */
 	struct site *sites;
 	size_t sites_n;
-	bool has_domain;     /* a trust domain exists */
-	json_t *view;        /* NULL: there is none, or it is unseen */
+	bool has_domain; /* a trust domain exists */
+	/* The session's.  NULL: there is none, or it is unseen. */
+	const struct ca_view *view;
 	char ca[600];        /* where agents are to ask */
 	bool other_ca;       /* istio-csr, or what else is not istiod's own */
 	struct buf roots;    /* PEM: those that the mesh trusts now */
@@ -112,9 +114,11 @@ const char *plan_trust_domain(const struct mesh_istiod *istiod);
 bool plan_is_ours(const struct plan *p, const char *ca_address);
 bool plan_istiod_signs(const struct plan *p);
 /* The profile istiod; NULL: none. */
-const json_t *plan_profile(const struct plan *p);
+const struct ca_profile *plan_profile(const struct plan *p);
 /* The imported CAs of our own trust domain; NULL: none. */
-const json_t *plan_others(const struct plan *p);
+const struct ca_bundle *plan_others(const struct plan *p);
+/* Has the trust domain a node of that cluster? */
+bool plan_has_node(const struct plan *p, const char *cluster);
 /* Does the node write the roots in Istio's namespace, or the bundle? */
 bool plan_has_taken_over(const struct plan *p, const struct site *s);
 /* Do all proxies that run ask quorate? */

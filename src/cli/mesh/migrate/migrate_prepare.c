@@ -199,9 +199,7 @@ static void nodes_command(struct buf *b, const struct plan *p)
 	{
 		bool changes = !s->has_chart || lacks_values(p, s);
 		bool approved =
-		    s->is_ready ||
-		    (s->has_chart && output_find(view_live(p->view, "nodes"),
-					 "cluster", s->name) != NULL);
+		    s->is_ready || (s->has_chart && plan_has_node(p, s->name));
 
 		if (changes)
 			chart_command(b, p, s);
@@ -232,58 +230,63 @@ const struct step step_nodes = {"run a quorate node in this cluster",
 
 /* An option replaces its list, so each starts with what is registered.  These
  * return whether they added to that. */
-static bool list_aliases(const json_t *c, const struct site *s, json_t *aliases)
+static bool list_aliases(
+    const struct ca_cluster *c, const struct site *s, json_t *aliases)
 {
 	const json_t *one;
-	size_t i, before;
+	size_t i;
 
-	json_array_extend(aliases, json_object_get(c, "aliases"));
-	before = json_array_size(aliases);
 	json_array_foreach(s->ids, i, one)
 	{
 		if (strcmp(json_string_value(one), s->name) != 0)
 			texts_add(aliases, json_string_value(one));
 	}
-	return json_array_size(aliases) > before;
+	return json_array_size(aliases) > c->aliases_n;
 }
 
-static bool list_namespaces(const json_t *c, const struct site *s, json_t *list)
+static bool list_namespaces(
+    const struct ca_cluster *c, const struct site *s, json_t *list)
 {
-	struct ca_cluster rule = {0};
 	const json_t *one;
 	size_t i, before;
 
-	rule.namespaces_n = view_spans(
-	    json_object_get(c, "namespaces"), rule.namespaces, CA_LIST_MAX);
-	json_array_extend(list, json_object_get(c, "namespaces"));
-	if (rule.namespaces_n == 0)
+	if (c->namespaces_n == 0)
 		texts_add(list, "*");
 	before = json_array_size(list);
 	json_array_foreach(s->namespaces, i, one)
 	{
-		if (!ca_namespace_allowed(
-			&rule, span_str(json_string_value(one))))
+		if (!ca_namespace_allowed(c, span_str(json_string_value(one))))
 			texts_add(list, json_string_value(one));
 	}
 	return json_array_size(list) > before;
+}
+
+/* An empty one if it is not registered. */
+static const struct ca_cluster *cluster_of(
+    const struct plan *p, const struct site *s)
+{
+	static const struct ca_cluster none;
+	const struct ca_cluster *c =
+	    p->view != NULL ? view_cluster(p->view, s->name) : NULL;
+
+	return c != NULL ? c : &none;
 }
 
 /* Nothing if the cluster is registered as it must be. */
 static void register_command(
     struct buf *b, const struct plan *p, const struct site *s)
 {
-	const json_t *c = view_named(p->view, "clusters", s->name);
-	json_auto_t *aliases = json_array();
-	json_auto_t *namespaces = json_array();
-	bool has_keys = json_array_size(json_object_get(c, "keys")) > 0;
+	const struct ca_cluster *c = cluster_of(p, s);
+	json_auto_t *aliases = json_spans(c->aliases, c->aliases_n);
+	json_auto_t *namespaces = json_spans(c->namespaces, c->namespaces_n);
+	bool has_keys = c->keys_n > 0;
 	bool more_aliases = list_aliases(c, s, aliases);
 	bool more_namespaces = list_namespaces(c, s, namespaces);
 
 	if (!has_keys || more_aliases || more_namespaces) {
 		plan_then(b);
 		/* Keys that operators manage stay theirs. */
-		if (has_keys &&
-		    json_is_false(json_object_get(c, "keys_by_node")))
+		if (has_keys && !c->keys_by_node)
 			mesh_command(b, "quorate cluster set %q", s->name);
 		else
 			mesh_command(b,
@@ -348,92 +351,47 @@ const struct step step_names = {
 
 static bool has_cross(const struct plan *p)
 {
-	return output_string(plan_others(p), "cross")[0] != '\0';
-}
-
-/* Decodes a list of base64 into `keep`, from which `out` borrows. */
-static size_t decode_certs(
-    const json_t *list, struct span out[CA_LIST_MAX], struct buf *keep)
-{
-	size_t n = 0;
-
-	for (; n < json_array_size(list) && n < CA_LIST_MAX; n++) {
-		const json_t *one = json_array_get(list, n);
-
-		if (base64_decode(&keep[n],
-			span_of(
-			    json_string_value(one), json_string_length(one)),
-			BASE64_STD, NULL) != E_OK)
-			break;
-		out[n] = buf_span(&keep[n]);
-	}
-	return n;
-}
-
-static void free_certs(struct buf keep[CA_LIST_MAX])
-{
-	for (size_t i = 0; i < CA_LIST_MAX; i++)
-		buf_free(&keep[i]);
+	return plan_others(p) != NULL && plan_others(p)->cross.len > 0;
 }
 
 /* The cross-certificate may be that of another cluster's CA. */
 static bool is_cross_signed(const struct plan *p)
 {
-	CLEANUP(buf_free) struct buf cross = {0};
-	struct buf keep[CA_LIST_MAX] = {{0}};
-	struct ca_bundle b = {0};
 	struct pki_chain path;
-	bool is;
 
-	if (json_base64_take(plan_others(p), "cross", &cross, NULL) == E_OK)
-		b.cross = buf_span(&cross);
-	b.certs_n = decode_certs(
-	    json_object_get(plan_others(p), "certs"), b.certs, keep);
-	path = pki_cross_path(&b);
-	is = pki_chain_reaches(&path, buf_span(&p->roots));
-	free_certs(keep);
-	return is;
+	if (plan_others(p) == NULL)
+		return false;
+	path = pki_cross_path(plan_others(p));
+	return pki_chain_reaches(&path, buf_span(&p->roots));
 }
 
 /* The mesh then trusts quorate's chains without a cross-certificate. */
 static bool shares_corporate_root(const struct plan *p)
 {
-	struct buf keep[CA_LIST_MAX] = {{0}};
-	struct span certs[CA_LIST_MAX];
-	size_t n = decode_certs(
-	    json_object_get(json_object_get(p->view, "upstream"), "certs"),
-	    certs, keep);
-	bool shares = false;
-
-	for (size_t i = 0; i + 1 < n; i++)
-		shares =
-		    shares || pki_is_signed_by(certs[i], buf_span(&p->roots));
-	free_certs(keep);
-	return shares;
+	for (size_t i = 0; p->view != NULL && i + 1 < p->view->upstream.certs_n;
+	     i++)
+		if (pki_is_signed_by(
+			p->view->upstream.certs[i], buf_span(&p->roots)))
+			return true;
+	return false;
 }
 
 /* Under a shared root, each cluster's intermediate needs a CRL of its own,
  * which the import makes. */
 static bool is_signer_imported(const struct plan *p)
 {
-	struct buf keep[CA_LIST_MAX] = {{0}};
-	struct span certs[CA_LIST_MAX];
-	size_t n =
-	    decode_certs(json_object_get(plan_others(p), "certs"), certs, keep);
-	bool is = p->signer.len == 0;
+	const struct ca_bundle *b = plan_others(p);
 
-	for (size_t i = 0; i < n; i++)
-		is = is || pki_same_ca(certs[i], buf_span(&p->signer));
-	free_certs(keep);
-	return is;
+	for (size_t i = 0; b != NULL && i < b->certs_n; i++)
+		if (pki_same_ca(b->certs[i], buf_span(&p->signer)))
+			return true;
+	return p->signer.len == 0;
 }
 
 /* Chains then go to the corporate root, and not through a cross-certificate. */
 static bool has_corporate_anchor(const struct plan *p)
 {
-	return strcmp(output_string(
-			  json_object_get(p->view, "upstream"), "anchor"),
-		   ca_anchor_word(CA_ANCHOR_CORPORATE)) == 0;
+	return p->view != NULL && ca_upstream_anchors(&p->view->upstream);
 }
 
 static bool is_trusted_by_mesh(const struct plan *p)

@@ -310,13 +310,13 @@ static bool is_in_plan(const struct plan *p, const char *name)
 
 static bool is_registered(const struct plan *p, const char *name)
 {
-	const json_t *one;
-	size_t i;
+	for (size_t i = 0; i < p->view->clusters_n; i++) {
+		const struct ca_cluster *c = &p->view->clusters[i];
+		bool is = span_eq_str(c->name, name);
 
-	json_array_foreach(view_live(p->view, "clusters"), i, one)
-	{
-		if (strcmp(output_string(one, "name"), name) == 0 ||
-		    texts_have(json_object_get(one, "aliases"), name))
+		for (size_t k = 0; k < c->aliases_n; k++)
+			is |= span_eq_str(c->aliases[k], name);
+		if (is && !c->removed)
 			return true;
 	}
 	return false;
@@ -329,13 +329,12 @@ static void ask_node(struct plan *p, struct client *c, size_t server)
 	json_t *one;
 	size_t i;
 
-	if (client_get_json_at(c, server, "/v1/view", &view, NULL) != E_OK)
+	if (client_get_json_at(c, server, VIEW_PATH, &view, NULL) != E_OK)
 		plan_note(p,
 		    "the node at %s does not answer, so whether its cluster "
 		    "still needs the old CA is unknown. Check before step 7",
 		    client_server_name(c, server));
-	json_array_foreach(
-	    json_object_get(json_object_get(view, "lacking"), "roots"), i, one)
+	json_array_foreach(node_view_of(view).rootless, i, one)
 	{
 		const char *text = json_string_value(one);
 		const char *star = text != NULL ? strstr(text, "/*") : NULL;
@@ -351,15 +350,13 @@ static void ask_node(struct plan *p, struct client *c, size_t server)
 
 static void read_dependents(struct plan *p, struct session *s)
 {
-	const struct ca_view *v;
 	struct client *c = NULL;
 
 	KUBE_EACH(one, p->sites[0].mesh.remote_secrets) {
 		if (!is_in_plan(p, *one) && !is_registered(p, *one))
 			texts_add(p->dependents, *one);
 	}
-	if (session_seen(s, &v, NULL) != E_OK ||
-	    everywhere_client(s, v, &c, NULL) != E_OK) {
+	if (everywhere_client(s, p->view, &c, NULL) != E_OK) {
 		plan_note(p, "the nodes cannot be asked whether their clusters "
 			     "still need the old CA. Check before step 7");
 		return;
@@ -373,6 +370,7 @@ static void read_dependents(struct plan *p, struct session *s)
  * node already runs in one. */
 static void read_view(struct plan *p, struct cli_args *a)
 {
+	const struct ca_view *v;
 	struct err e = {0};
 	struct session *session;
 	enum code rc = session_open(&session, a, SESSION_OPERATOR, &e);
@@ -382,8 +380,8 @@ static void read_view(struct plan *p, struct cli_args *a)
 	{
 		p->has_domain = p->has_domain || s->is_ready;
 	}
-	if (rc == E_OK)
-		rc = session_view(session, &p->view, &e);
+	if (rc == E_OK && (rc = session_trust(session, &v, &e)) == E_OK)
+		p->view = v;
 	if (rc != E_OK && p->has_domain)
 		plan_note(p,
 		    "cannot read the trust domain, so steps 2, 3, 6 and 7 may "
@@ -410,9 +408,11 @@ static enum code check_domain(
 
 static enum code check_domains(const struct plan *p, struct err *e)
 {
-	const char *domain = output_string(p->view, "trust_domain");
+	char domain[CA_URI_MAX + 1] = "";
 	enum code rc = E_OK;
 
+	if (p->view != NULL)
+		(void)span_copy(domain, sizeof(domain), p->view->trust_domain);
 	EACH_ISTIOD(p, one) {
 		EACH_SITE(p, s)
 		{
