@@ -5,31 +5,11 @@
 
 #include "base/released_text.h"
 #include "base/values.h"
+#include "cli/answers/reading.h"
 #include "json/json.h"
 
 /* The released value of `what` in that row of `ends`. */
 #define ROTATION_END "wait in the root's rotation"
-
-/* ---- Values ---- */
-
-static const char *text_of(const json_t *o, const char *name)
-{
-	const char *text = json_string_value(json_object_get(o, name));
-
-	return text != NULL ? text : "";
-}
-
-static bool has_word(const json_t *o, const char *name, const char *word)
-{
-	return strcmp(text_of(o, name), word) == 0;
-}
-
-static uint64_t number_of(const json_t *o, const char *name)
-{
-	json_int_t n = json_integer_value(json_object_get(o, name));
-
-	return n > 0 ? (uint64_t)n : 0;
-}
 
 /* ---- Rows ---- */
 
@@ -117,19 +97,6 @@ static void read_changed(void *out, const json_t *row)
 		c->namespaces[c->namespaces_n++] =
 		    span_of(json_string_value(name), json_string_length(name));
 	}
-}
-
-/* NULL: out of memory. */
-static void *read_rows(const json_t *o, const char *name, size_t size,
-    void (*read)(void *out, const json_t *row), size_t *n)
-{
-	const json_t *list = json_object_get(o, name);
-	char *rows = calloc(json_array_size(list) + 1, size);
-
-	*n = rows != NULL ? json_array_size(list) : 0;
-	for (size_t i = 0; i < *n; i++)
-		read(rows + i * size, json_array_get(list, i));
-	return rows;
 }
 
 /* ---- The whole ---- */

@@ -1,5 +1,6 @@
 /* quorate audit: what operators did.
  * It comes from a replay of the signed entries, never from a node's word. */
+#include "cli/answers/log_answers.h"
 #include "cli/session/audit.h"
 #include "cli/certs/select.h"
 #include "cli/change/acknowledge.h"
@@ -58,15 +59,15 @@ static enum code list_journaled(struct session *s, const json_t *o,
 static enum code list_journal(
     struct session *s, const struct period *period, json_t *rows, struct err *e)
 {
-	json_t *journal = NULL, *o;
-	enum code rc = unlogged_revocations(s, &journal, e);
-	size_t i;
+	json_t *o = NULL;
+	enum code rc = unlogged_revocations(s, &o, e);
+	const struct entries_answer journal = entries_answer_read(o);
 
-	json_array_foreach(json_object_get(journal, "entries"), i, o)
-	{
+	for (size_t i = 0; i < journal.n; i++) {
+		const json_t *entry = entry_answer_at(journal.entries, i).json;
 		struct err why = {0};
 
-		if (list_journaled(s, o, period, rows, &why) == E_OK)
+		if (list_journaled(s, entry, period, rows, &why) == E_OK)
 			continue;
 		err_wrap(&why, why.code,
 		    "warning: a journaled revocation is left out, because it "

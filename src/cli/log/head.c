@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/shown.h"
+#include "cli/answers/log_answers.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "json/json.h"
@@ -26,11 +27,19 @@ static const struct column rows[] = {
     {NULL, NULL, 0},
 };
 
+/* One server's head. */
+struct shown {
+	const char *server;
+	json_t *json; /* to print; the session's */
+	struct head_answer is;
+	bool bad; /* its signatures fail */
+};
+
 /* What a majority of the voters vouches for, as far as this machine knows who
  * votes; starts with BAD if they do not. */
-static enum code check(struct session *s, json_t *head, struct err *e)
+static enum code check(struct session *s, struct shown *head, struct err *e)
 {
-	const json_t *o = json_object_get(head, "signed");
+	const json_t *o = head->is.signed_head;
 	struct ca_signed_head newest;
 	const struct ca_view *v;
 	struct err why = {0};
@@ -40,7 +49,7 @@ static enum code check(struct session *s, json_t *head, struct err *e)
 
 	if (s->key == NULL)
 		snprintf(text, sizeof(text), "not checked (needs --identity)");
-	else if (json_is_object(o) && (rc = session_trust(s, &v, e)) == E_OK) {
+	else if (o != NULL && (rc = session_trust(s, &v, e)) == E_OK) {
 		if (json_signed_head_take(o, &newest, &why) == E_OK &&
 		    pki_head_check(v, &newest, &why) == E_OK) {
 			signers = pki_head_signers(v, &newest, &voters);
@@ -48,36 +57,40 @@ static enum code check(struct session *s, json_t *head, struct err *e)
 			    "up to index %llu, by %zu of %zu voters",
 			    (unsigned long long)newest.head.index, signers,
 			    voters);
-		} else if (why.code != E_STALE) /* the next one soon */
+		} else if (why.code != E_STALE) { /* the next one soon */
 			text_fit(text, sizeof(text), "BAD: %s", why.text);
+			head->bad = true;
+		}
 	}
-	json_object_set_new(head, "checked", json_string(text));
+	json_object_set_new(head->json, "checked", json_string(text));
 	return rc;
 }
 
 static enum code get_head(
-    struct session *s, size_t server, json_t **out, struct err *e)
+    struct session *s, size_t server, struct shown *out, struct err *e)
 {
-	enum code rc =
-	    client_get_json_at(s->client, server, "/v1/head", out, e);
+	json_t *o;
+	enum code rc = client_get_json_at(s->client, server, "/v1/head", &o, e);
 	const char *name = server == CLIENT_ANY
 			       ? client_answered(s->client)
 			       : client_server_name(s->client, server);
 
-	if (rc != E_OK || (rc = session_keep(s, *out, e)) != E_OK)
+	if (rc != E_OK || (rc = session_keep(s, o, e)) != E_OK)
 		return rc;
-	json_set(*out, "server", json_string(name));
-	json_set(*out, "time", json_time_ms(output_number(*out, "time_ms")));
-	return check(s, *out, e);
+	*out = (struct shown){
+	    .server = name, .json = o, .is = head_answer_read(o)};
+	json_set(o, "server", json_string(name));
+	json_set(o, "time", json_time_ms(out->is.head.time_ms));
+	return check(s, out, e);
 }
 
 static enum code one(struct cli_args *a, struct session *s, struct err *e)
 {
-	json_t *head;
+	struct shown head;
 	enum code rc = get_head(s, CLIENT_ANY, &head, e);
 
-	if (rc != E_OK || (rc = output_object(a, head, fields, e)) != E_OK ||
-	    strncmp(output_string(head, "checked"), "BAD", 3) != 0)
+	if (rc != E_OK ||
+	    (rc = output_object(a, head.json, fields, e)) != E_OK || !head.bad)
 		return rc;
 	return err_set(e, E_DENIED,
 	    "the signatures on the tree head failed verification: do not "
@@ -86,25 +99,26 @@ static enum code one(struct cli_args *a, struct session *s, struct err *e)
 }
 
 /* Two heads of one size must have one root. */
-static enum code compare(const json_t *heads, struct err *e)
+static bool conflict(const struct head_answer *x, const struct head_answer *y)
 {
-	for (size_t i = 0; i < json_array_size(heads); i++)
-		for (size_t k = 0; k < i; k++) {
-			const json_t *x = json_array_get(heads, i),
-				     *y = json_array_get(heads, k);
+	return x->has_size && y->has_size &&
+	       x->head.tree_size == y->head.tree_size &&
+	       (!x->has_root || !y->has_root ||
+		   memcmp(x->head.root, y->head.root, SHA256_LEN) != 0);
+}
 
-			if (json_equal(json_object_get(x, "tree_size"),
-				json_object_get(y, "tree_size")) &&
-			    !json_equal(json_object_get(x, "root"),
-				json_object_get(y, "root")))
+static enum code compare(const struct shown *heads, size_t n, struct err *e)
+{
+	for (size_t i = 0; i < n; i++)
+		for (size_t k = 0; k < i; k++) {
+			if (conflict(&heads[i].is, &heads[k].is))
 				return err_set(e, E_CORRUPT,
 				    "split brain: %s and %s show different "
 				    "logs of the same size; stop issuing "
 				    "and see "
 				    "docs/runbooks/"
 				    "divergence-and-split-brain.md",
-				    output_string(x, "server"),
-				    output_string(y, "server"));
+				    heads[i].server, heads[k].server);
 		}
 	return E_OK;
 }
@@ -112,14 +126,15 @@ static enum code compare(const json_t *heads, struct err *e)
 static enum code every(struct cli_args *a, struct session *s, struct err *e)
 {
 	size_t n = client_servers(s->client), away = 0;
-	json_t *heads = json_array(), *head;
+	struct shown shown[SESSION_SERVERS_MAX];
+	json_t *heads = json_array();
 	enum code rc;
 
 	for (size_t i = 0; i < n; i++) {
 		struct err why = {0};
 
-		if (get_head(s, i, &head, &why) == E_OK) {
-			json_array_append(heads, head);
+		if (get_head(s, i, &shown[i - away], &why) == E_OK) {
+			json_array_append(heads, shown[i - away].json);
 		} else {
 			output_error(a->err, why.text);
 			away++;
@@ -128,7 +143,7 @@ static enum code every(struct cli_args *a, struct session *s, struct err *e)
 	if ((rc = session_keep(s, heads, e)) != E_OK ||
 	    (rc = output_list(a, heads, rows, "No server answered.", e)) !=
 		E_OK ||
-	    (rc = compare(heads, e)) != E_OK || away == 0)
+	    (rc = compare(shown, n - away, e)) != E_OK || away == 0)
 		return rc;
 	return err_set(
 	    e, E_UNAVAILABLE, "%zu of %zu servers did not answer", away, n);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cli/answers/log_answers.h"
 #include "cli/log/log_proof.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
@@ -26,8 +27,7 @@ struct seen {
 /* What a server says of its past. */
 struct past {
 	struct seen now;
-	uint8_t root[SHA256_LEN];
-	struct tlog_proof path; /* from there to now */
+	struct past_answer then; /* its checkpoint is only valid in ask() */
 };
 
 struct comparing {
@@ -66,14 +66,10 @@ static enum code ask(const struct comparing *c, size_t server,
 		return rc;
 	out->now.server = server;
 	out->now.who = client_server_name(c->s->client, server);
-	rc = take_note(
-	    c, &out->now, span_str(output_string(o, "checkpoint")), e);
-	if (rc == E_OK)
-		rc = hex_decode(
-		    out->root, SHA256_LEN, output_string(o, "root"), e);
-	if (rc == E_OK)
-		rc = json_path_take(json_object_get(o, "path"), &out->path, e);
-	return rc;
+	rc = past_answer_read(&out->then, o, e);
+	return rc == E_OK
+		   ? take_note(c, &out->now, span_str(out->then.checkpoint), e)
+		   : rc;
 }
 
 static void ask_all(struct comparing *c, FILE *told)
@@ -120,9 +116,9 @@ static json_t *conflict(const struct seen *one, const struct past *other)
 	json_set(o, "first_root", json_hex(one->is.head.root, SHA256_LEN));
 	json_set(o, "first_checkpoint", json_span(buf_span(&one->note)));
 	json_set(o, "second", json_string(other->now.who));
-	json_set(o, "second_root", json_hex(other->root, SHA256_LEN));
+	json_set(o, "second_root", json_hex(other->then.root, SHA256_LEN));
 	json_set(o, "second_checkpoint", json_span(buf_span(&other->now.note)));
-	json_set(o, "second_path", json_path(&other->path));
+	json_set(o, "second_path", json_path(&other->then.path));
 	return o;
 }
 
@@ -136,12 +132,12 @@ static enum code compare(struct comparing *c, const struct seen *one,
 
 	if (rc == E_OK &&
 	    !tlog_verify_consistency(h->tree_size, p.now.is.head.tree_size,
-		p.root, p.now.is.head.root, &p.path))
+		p.then.root, p.now.is.head.root, &p.then.path))
 		rc = err_set(e, E_DENIED,
 		    "%s sent an earlier tree root that is inconsistent with "
 		    "its own tree head",
 		    other->who);
-	if (rc == E_OK && memcmp(p.root, h->root, SHA256_LEN) != 0)
+	if (rc == E_OK && memcmp(p.then.root, h->root, SHA256_LEN) != 0)
 		json_array_append_new(c->conflicts, conflict(one, &p));
 	buf_free(&p.now.note);
 	return rc;

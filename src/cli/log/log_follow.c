@@ -9,6 +9,7 @@
 #include "audit/audit.h"
 #include "base/clock.h"
 #include "base/thread.h"
+#include "cli/answers/audit_page.h"
 #include "cli/change/everywhere.h"
 #include "cli/log/log_proof.h"
 #include "cli/term/output.h"
@@ -53,35 +54,30 @@ struct following {
 
 /* ---- What is printed; under the lock ---- */
 
-static void print_words(FILE *f, const json_t *event)
+static void print_words(FILE *f, const struct page_event *event)
 {
-	const json_t *data = json_object_get(event, "data");
-	const char *type = output_string(event, "type");
-	bool logged = json_is_true(json_object_get(data, "logged"));
+	bool logged = event->logged.yes;
 	char begin[120];
 
-	if (strncmp(type, AUDIT_TYPE_OF, strlen(AUDIT_TYPE_OF)) == 0)
-		type += strlen(AUDIT_TYPE_OF);
 	snprintf(begin, sizeof(begin), "%-24.24s  %s %-6llu %-19.40s  ",
-	    output_string(event, "time"), logged ? "log " : "node",
-	    (unsigned long long)output_number(data, logged ? "index" : "node"),
-	    type);
+	    event->time, logged ? "log " : "node",
+	    (unsigned long long)(logged ? event->index : event->node),
+	    event->type);
 	output_text(f, begin);
-	output_text(f, output_string(data, "message"));
+	output_text(f, event->message);
 	fputc('\n', f);
 }
 
-static void print(struct following *f, const json_t *events)
+static void print(
+    struct following *f, const struct page_event *events, size_t n)
 {
 	CLEANUP(buf_free) struct buf line = {0};
 
-	for (size_t i = 0; i < json_array_size(events) && f->end.code == E_OK;
-	     i++) {
+	for (size_t i = 0; i < n && f->end.code == E_OK; i++) {
 		buf_clear(&line);
 		if (f->a->form != FORM_JSON)
-			print_words(f->a->out, json_array_get(events, i));
-		else if (audit_line(
-			     &line, json_array_get(events, i), &f->end) == E_OK)
+			print_words(f->a->out, &events[i]);
+		else if (audit_line(&line, events[i].json, &f->end) == E_OK)
 			fwrite(line.p, 1, line.len, f->a->out);
 		/* Line by line: a signal is how it ends. */
 		if (fflush(f->a->out) != 0 || ferror(f->a->out))
@@ -122,35 +118,26 @@ static void judge(struct source *from, enum code rc, const struct err *why)
 /* ---- One node, on its thread ---- */
 
 /* Leaves are numbered without gaps. */
-static bool leads_to(struct audit_cursor at, const json_t *events,
-    const struct audit_cursor *next)
+static bool leads_to(struct audit_cursor at, const struct audit_page *page)
 {
-	for (size_t i = 0; i < json_array_size(events); i++) {
-		const json_t *event = json_array_get(events, i);
-		const json_t *data = json_object_get(event, "data");
-		uint64_t leaf = output_number(data, "leaf");
-		bool pruned = strcmp(output_string(event, "type"),
-				  AUDIT_TYPE_OF "pruned") == 0;
+	for (size_t i = 0; i < page->logged_n; i++) {
+		const struct page_event *event = &page->logged[i];
 
-		if (output_number(data, "index") <= at.index ||
-		    (leaf != at.leaves && (at.leaves != 0 || at.index == 0)))
+		if (event->index <= at.index ||
+		    (event->leaf != at.leaves &&
+			(at.leaves != 0 || at.index == 0)))
 			return false;
-		at.index = output_number(data, "index");
-		at.leaves = leaf + (pruned ? output_number(data, "count") : 1);
+		at.index = event->index;
+		at.leaves = event->leaf + event->leaves;
 	}
-	return at.index == next->index && at.leaves == next->leaves;
+	return at.index == page->after.index && at.leaves == page->after.leaves;
 }
 
-static bool are_own(const json_t *events)
+static bool are_own(const struct page_event *events, size_t n)
 {
-	for (size_t i = 0; i < json_array_size(events); i++) {
-		const json_t *event = json_array_get(events, i);
-
-		if (!json_is_false(json_object_get(
-			json_object_get(event, "data"), "logged")) ||
-		    strstr(output_string(event, "source"), "/node/") == NULL)
+	for (size_t i = 0; i < n; i++)
+		if (!events[i].logged.no || !events[i].from_node)
 			return false;
-	}
 	return true;
 }
 
@@ -173,38 +160,34 @@ static enum code check_length(
 }
 
 /* Under the lock.  asked: behind which index; *more: it has more already. */
-static enum code take(struct source *from, uint64_t asked, const json_t *o,
-    bool *more, struct err *e)
+static enum code take(struct source *from, uint64_t asked,
+    const struct audit_page *page, bool *more, struct err *e)
 {
 	struct following *f = from->f;
-	const json_t *logged = json_object_get(o, "logged");
-	uint64_t applied = output_number(o, "applied");
-	bool is_next =
-	    f->begun && asked == f->at.index && json_array_size(logged) > 0;
-	struct audit_cursor next;
+	const struct audit_cursor next = page->after;
+	uint64_t applied = page->applied;
+	bool is_next = f->begun && asked == f->at.index && page->logged_n > 0;
 
-	if (!audit_cursor_read(span_str(output_string(o, "after")), &next) ||
-	    (is_next && !leads_to(f->at, logged, &next)))
+	if (!page->has_after || (is_next && !leads_to(f->at, page)))
 		return err_set(e, E_INVAL,
 		    "%s omitted log entries from its answer", from->server);
-	if (!are_own(json_object_get(o, "own")))
+	if (!are_own(page->own, page->own_n))
 		return err_set(e, E_INVAL,
 		    "%s presented its local events as logged events",
 		    from->server);
 	if (is_next)
-		print(f, logged);
+		print(f, page->logged, page->logged_n);
 	if (is_next || !f->begun ||
 	    (next.index == f->at.index && f->at.leaves == 0 &&
 		next.leaves != 0)) {
 		f->at = next;
 		memcpy(f->told_by, from->server, sizeof(f->told_by));
 	}
-	print(f, json_object_get(o, "own"));
-	from->own = (struct audit_own_cursor){
-	    output_number(o, "boot"), output_number(o, "seq")};
+	print(f, page->own, page->own_n);
+	from->own = page->own_after;
 	f->begun = true;
-	*more = (json_array_size(logged) > 0 && applied > f->at.index) ||
-		from->own.seq < output_number(o, "noted");
+	*more = (page->logged_n > 0 && applied > f->at.index) ||
+		from->own.seq < page->noted;
 	f->reached |= applied >= asked && !*more;
 	return check_length(from, asked, applied, e);
 }
@@ -218,6 +201,7 @@ static bool ask(struct source *from)
 	bool more = false;
 	uint64_t asked;
 	json_auto_t *o = NULL;
+	CLEANUP(audit_page_free) struct audit_page page = {0};
 	enum code rc;
 
 	pthread_mutex_lock(&f->lock);
@@ -235,9 +219,11 @@ static bool ask(struct source *from)
 	    : f->once    ? "&fresh=1"
 			 : "");
 	rc = client_get_json_at(from->client, 0, path, &o, &why);
+	if (rc == E_OK)
+		rc = audit_page_read(&page, o, &why);
 	pthread_mutex_lock(&f->lock);
 	if (rc == E_OK)
-		rc = take(from, asked, o, &more, &why);
+		rc = take(from, asked, &page, &more, &why);
 	else /* without a quorum it has events of its own */
 		from->behind = false;
 	from->begun = true; /* if it was away: with all that it has */

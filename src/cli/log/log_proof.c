@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/values.h"
+#include "cli/answers/log_answers.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/certs/select.h"
@@ -113,8 +114,7 @@ static enum code have_signed(struct session *s, uint64_t index, struct err *e)
 	json_t *head;
 	enum code rc = session_get(s, "/v1/head", &head, e);
 
-	if (rc != E_OK ||
-	    output_number(json_object_get(head, "signed"), "index") >= index)
+	if (rc != E_OK || head_answer_read(head).signed_index >= index)
 		return rc;
 	rc = session_confirm(s, &head, e);
 	return rc == E_DENIED

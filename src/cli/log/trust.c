@@ -1,6 +1,7 @@
 /* quorate trust verify: replays a file of trust entries, offline. */
 #include "base/fs.h"
 #include "base/text_file.h"
+#include "cli/answers/log_answers.h"
 #include "cli/cleanup.h"
 #include "cli/session/audit.h"
 #include "json/json.h"
@@ -36,21 +37,19 @@ struct vouched {
 
 /* Up to its index it must be the head of these entries; what came later it says
  * nothing about. */
-static enum code replay(struct ca_replay *r, const json_t *entries,
+static enum code replay(struct ca_replay *r, const struct entries_answer *file,
     struct vouched *by, struct err *e)
 {
 	json_auto_t *under = json_array(), *later = json_array();
-	json_t *row;
 	const struct ca_view *v;
 	enum code rc;
-	size_t i;
 
-	json_array_foreach(entries, i, row)
-	{
-		bool is_under =
-		    output_number(row, "index") <= by->head.head.index;
+	for (size_t i = 0; i < file->n; i++) {
+		const struct entry_answer row =
+		    entry_answer_at(file->entries, i);
+		bool is_under = row.index <= by->head.head.index;
 
-		json_array_append(is_under ? under : later, row);
+		json_array_append(is_under ? under : later, row.json);
 	}
 	rc = json_trust_take(r, under, e);
 	if (rc == E_OK && by->head.head.index > 0)
@@ -68,7 +67,7 @@ static enum code replay(struct ca_replay *r, const json_t *entries,
 static enum code read_entries(
     const char *file, struct ca_replay *r, struct vouched *by, struct err *e)
 {
-	const json_t *head;
+	struct entries_answer said = {0};
 	CLEANUP(buf_free) struct buf text = {0};
 	json_auto_t *o = NULL;
 	enum code rc;
@@ -76,12 +75,13 @@ static enum code read_entries(
 	rc = text_file_read(file, CLIENT_BODY_MAX, &text, e);
 	if (rc == E_OK) {
 		o = json_loadb((const char *)text.p, text.len, 0, NULL);
-		head = json_object_get(o, "signed");
-		if (json_is_object(head))
-			rc = json_signed_head_take(head, &by->head, e);
+		said = entries_answer_read(o);
+		if (said.signed_head != NULL)
+			rc = json_signed_head_take(
+			    said.signed_head, &by->head, e);
 	}
 	if (rc == E_OK)
-		rc = replay(r, json_object_get(o, "entries"), by, e);
+		rc = replay(r, &said, by, e);
 	if (rc == E_OK && ca_applied(ca_replay_state(r)) == 0)
 		rc = err_set(e, E_INVAL, "it holds no trust entries");
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", file);

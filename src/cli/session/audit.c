@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "cli/answers/log_answers.h"
 #include "cli/cleanup.h"
 #include "json/json.h"
 #include "wire/wire.h"
@@ -15,7 +16,7 @@ enum code fetch_acts(struct session *s, json_t *out, struct err *e)
 	do {
 		char path[100];
 		json_auto_t *o = NULL;
-		json_t *list;
+		struct entries_answer page;
 
 		after = last;
 		snprintf(path, sizeof(path),
@@ -23,10 +24,9 @@ enum code fetch_acts(struct session *s, json_t *out, struct err *e)
 		    (unsigned long long)after, session_consistency(s));
 		if ((rc = client_get_json(s->client, path, &o, e)) != E_OK)
 			return rc;
-		list = json_object_get(o, "entries");
-		(void)json_array_extend(out, list);
-		last = output_number(
-		    json_array_get(list, json_array_size(list) - 1), "index");
+		page = entries_answer_read(o);
+		(void)json_array_extend(out, page.entries);
+		last = page.last_index;
 	} while (last > after);
 	return E_OK;
 }
@@ -129,17 +129,18 @@ static enum code list_entry(struct listing *l, const struct ca_trust_entry *t,
 		   : acts_add(l->rows, v, t, revoked, e);
 }
 
-static enum code list_other(struct listing *l, const json_t *o, struct err *e)
+static enum code list_other(
+    struct listing *l, const struct entry_answer *act, struct err *e)
 {
 	struct ca_trust_entry t;
 	CLEANUP(buf_free) struct buf raw = {0};
 	enum code rc;
 
-	rc = json_entry_read(o, &t, &raw, e);
+	rc = json_entry_read(act->json, &t, &raw, e);
 	if (rc == E_OK)
 		rc = ca_replay_act(l->then, &t, e);
 	if (rc == E_OK)
-		rc = list_entry(l, &t, output_number(o, "revoked"), e);
+		rc = list_entry(l, &t, act->revoked, e);
 	return rc;
 }
 
@@ -149,11 +150,12 @@ static enum code list_others_before(
 	enum code rc = E_OK;
 
 	while (rc == E_OK && l->others_n < json_array_size(l->others)) {
-		const json_t *o = json_array_get(l->others, l->others_n);
+		const struct entry_answer act =
+		    entry_answer_at(l->others, l->others_n);
 
-		if (output_number(o, "index") >= index)
+		if (act.index >= index)
 			break;
-		rc = list_other(l, o, e);
+		rc = list_other(l, &act, e);
 		l->others_n++;
 	}
 	return rc;

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "base/values.h"
-#include "cli/term/output.h"
+#include "cli/answers/log_answers.h"
 #include "datadir/datadir.h"
 #include "json/json.h"
 
@@ -14,15 +14,9 @@
 /* All zeroes if o is no head. */
 static struct ca_head head_of(const json_t *o)
 {
-	struct ca_head head = {0};
+	const struct head_answer said = head_answer_read(o);
 
-	if (hex_decode(head.root, sizeof(head.root), output_string(o, "root"),
-		NULL) == E_OK) {
-		head.index = output_number(o, "index");
-		head.tree_size = output_number(o, "tree_size");
-		head.time_ms = output_number(o, "time_ms");
-	}
-	return head;
+	return said.has_root ? said.head : (struct ca_head){0};
 }
 
 static struct ca_head read_file(const struct session *s)
@@ -42,7 +36,7 @@ struct ca_head newest_head_recall(const struct session *s)
 {
 	const struct ca_head own = read_file(s);
 	const struct ca_head other =
-	    head_of(json_object_get(s->kept, "signed"));
+	    head_of(entries_answer_read(s->kept).signed_head);
 
 	return other.time_ms > own.time_ms && other.index > own.index ? other
 								      : own;
@@ -65,21 +59,21 @@ static void keep(const struct session *s, const struct ca_head *head)
 /* E_OK: the server's log had that head.  E_CONFLICT: it had another. */
 static enum code compare(struct session *s, const struct ca_head *seen)
 {
-	uint8_t root[SHA256_LEN];
+	struct past_answer past;
 	struct err why = {0};
-	json_auto_t *past = NULL;
+	json_auto_t *o = NULL;
 	char path[64];
 	enum code rc;
 
 	(void)snprintf(path, sizeof(path), "/v1/past?size=%llu",
 	    (unsigned long long)seen->tree_size);
-	rc = client_get_json(s->client, path, &past, &why);
+	rc = client_get_json(s->client, path, &o, &why);
 	if (rc == E_OK)
-		rc = hex_decode(
-		    root, sizeof(root), output_string(past, "root"), &why);
+		rc = past_answer_read(&past, o, &why);
 	if (rc != E_OK)
 		return E_UNAVAILABLE;
-	return memcmp(root, seen->root, sizeof(root)) == 0 ? E_OK : E_CONFLICT;
+	return memcmp(past.root, seen->root, SHA256_LEN) == 0 ? E_OK
+							      : E_CONFLICT;
 }
 
 /* The log's time never goes back, so a smaller head is only stale unless it is

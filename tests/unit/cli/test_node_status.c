@@ -2,6 +2,7 @@
 #include "../test.h"
 
 #include "cli/answers/node_status.h"
+#include "spoil.h"
 
 #define WHOLE                                                                  \
 	"{\"id\": 1, \"leader\": 2, \"quorum\": true, \"cluster\": \"east\","  \
@@ -79,20 +80,6 @@ TEST(a_list_beyond_the_limit_is_refused)
 	json_array_append_new(rows, json_object());
 	assert_int_equal(take(json_pack("{s:o}", "crls", rows)), E_INVAL);
 	assert_null(st);
-}
-
-/* Deletes the member, gives it a type that no yes or no has, or leaves it.
- * True: it was left. */
-static bool spoil(json_t *o, const char *name, unsigned *seed)
-{
-	switch (rand_r(seed) % 4) {
-	case 0: json_object_del(o, name); return false;
-	case 1: json_object_set_new(o, name, json_real(1)); return false;
-	case 2:
-		json_object_set_new(o, name, json_pack("{s:b}", name, true));
-		return false;
-	default: return true;
-	}
 }
 
 TEST(a_missing_or_mistyped_member_is_unknown_and_spoils_no_other)

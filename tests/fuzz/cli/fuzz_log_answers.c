@@ -1,0 +1,43 @@
+/* Any JSON is read as each answer about a log.  No text is NULL, and nothing is
+ * both yes and no. */
+#include "../fuzz.h"
+#include "cli/answers/audit_page.h"
+#include "cli/answers/log_answers.h"
+
+static void check_events(const struct page_event *events, size_t n)
+{
+	HOLDS(n <= AUDIT_PAGE_EVENTS_MAX);
+	for (const struct page_event *ev = events; ev < events + n; ev++) {
+		HOLDS(ev->type != NULL && ev->time != NULL &&
+		      ev->message != NULL);
+		HOLDS(!ev->logged.yes || !ev->logged.no);
+	}
+}
+
+static void check_node(const json_t *o)
+{
+	const struct head_answer head = head_answer_read(o);
+	const struct entries_answer list = entries_answer_read(o);
+	struct past_answer past;
+	struct audit_page page;
+
+	HOLDS(head.has_size || head.head.tree_size == 0);
+	HOLDS(head.signed_head != NULL || head.signed_index == 0);
+	for (size_t i = 0; i <= list.n; i++)
+		HOLDS(entry_answer_at(list.entries, i).base64 != NULL);
+	if (past_answer_read(&past, o, NULL) == E_OK)
+		HOLDS(past.checkpoint != NULL && past.path.n <= TLOG_PROOF_MAX);
+	if (audit_page_read(&page, o, NULL) == E_OK) {
+		check_events(page.logged, page.logged_n);
+		check_events(page.own, page.own_n);
+	}
+	audit_page_free(&page);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	json_auto_t *o = json_loadb((const char *)data, size, 0, NULL);
+
+	check_node(o);
+	return 0;
+}
