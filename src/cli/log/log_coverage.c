@@ -353,54 +353,115 @@ static bool had_issuer(const struct ca_view *v, uint64_t node)
 	return false;
 }
 
-static json_t *node_json(
-    const struct ca_node *n, const struct removal *open, uint64_t end_ms)
+static void add_node(struct coverage_result *r, const struct ca_node *n,
+    struct removal open, uint64_t end_ms)
 {
+	struct covered_node *out = &r->nodes[r->nodes_n++];
+
 	/* Without a window, the log has a certificate before its owner does. */
-	return json_pack("{s:I, s:o, s:o, s:o}", "node", (json_int_t)n->id,
-	    "cluster", json_span(n->cluster), "complete_until",
-	    time_or_null(open->until_ms == 0 ? end_ms : open->from_ms),
-	    "may_issue_until", time_or_null(open->until_ms));
+	*out = (struct covered_node){.node = n->id,
+	    .complete_ms = open.until_ms == 0 ? end_ms : open.from_ms,
+	    .may_issue_ms = open.until_ms};
+	(void)snprintf(
+	    out->cluster, sizeof(out->cluster), "%.*s", SPAN_ARG(n->cluster));
 }
 
-static json_t *gap_json(const struct ca_view *trust, const struct ca_node *n,
-    const struct removal *gap)
+static void add_gap(struct coverage_result *r, const struct ca_view *trust,
+    const struct ca_node *n, const struct removal *gap)
 {
-	return json_pack("{s:I, s:o, s:o, s:o, s:b}", "node", (json_int_t)n->id,
-	    "cluster", json_span(n->cluster), "from",
-	    time_or_null(gap->from_ms), "until", json_time_ms(gap->until_ms),
-	    "issuers_revoked", issuers_revoked(trust, gap));
+	struct coverage_gap *out = &r->gaps[r->gaps_n++];
+
+	*out = (struct coverage_gap){.node = n->id,
+	    .from_ms = gap->from_ms,
+	    .until_ms = gap->until_ms,
+	    .issuers_revoked = issuers_revoked(trust, gap)};
+	(void)snprintf(
+	    out->cluster, sizeof(out->cluster), "%.*s", SPAN_ARG(n->cluster));
 }
 
-json_t *coverage_json(
-    const struct coverage *c, const struct ca_view *trust, uint64_t end_ms)
+enum code coverage_conclude(struct coverage_result *out,
+    const struct coverage *c, const struct ca_view *trust, uint64_t end_ms,
+    struct err *e)
 {
-	json_t *nodes = json_array(), *gaps = json_array();
-	int failed = 0;
-
+	*out = (struct coverage_result){
+	    .allowed = offline_was_allowed(&trust->policy),
+	    .nodes = calloc(trust->nodes_n + 1, sizeof(*out->nodes)),
+	    .gaps = calloc(trust->nodes_n + 1, sizeof(*out->gaps)),
+	    .late = c->late,
+	    .implausible_n = c->implausible_n,
+	    .implausible = json_incref(c->implausible),
+	};
+	if (out->nodes == NULL || out->gaps == NULL)
+		return err_nomem(e);
 	for (size_t i = 0; i < trust->nodes_n; i++) {
 		const struct ca_node *n = &trust->nodes[i];
 		const struct removal *gap = find_removal(c, n->id);
-		struct removal open = interval(c, trust, n->id, end_ms);
 
 		if (!had_issuer(trust, ca_last_heir(trust, n->id)))
 			continue;
 		if (gap == NULL)
-			failed |= json_array_append_new(
-			    nodes, node_json(n, &open, end_ms));
+			add_node(
+			    out, n, interval(c, trust, n->id, end_ms), end_ms);
 		else if (gap->until_ms != 0 && !is_closed(c, trust, n->id))
-			failed |= json_array_append_new(
-			    gaps, gap_json(trust, n, gap));
+			add_gap(out, trust, n, gap);
 	}
-	if (failed != 0) {
-		json_decref(nodes);
-		json_decref(gaps);
-		return NULL;
-	}
+	return E_OK;
+}
+
+void coverage_result_free(struct coverage_result *r)
+{
+	free(r->nodes);
+	free(r->gaps);
+	json_decref(r->implausible);
+	*r = (struct coverage_result){0};
+}
+
+/* ---- The output ---- */
+
+/* Takes both.  NULL if either is. */
+static json_t *with_row(json_t *rows, json_t *row)
+{
+	if (json_array_append_new(rows, row) == 0)
+		return rows;
+	json_decref(rows);
+	return NULL;
+}
+
+json_t *coverage_node_rows(const struct coverage_result *r)
+{
+	json_t *rows = json_array();
+
+	for (const struct covered_node *n = r->nodes; n < r->nodes + r->nodes_n;
+	     n++)
+		rows = with_row(rows,
+		    json_pack("{s:I, s:s, s:o, s:o}", "node",
+			(json_int_t)n->node, "cluster", n->cluster,
+			"complete_until", time_or_null(n->complete_ms),
+			"may_issue_until", time_or_null(n->may_issue_ms)));
+	return rows;
+}
+
+json_t *coverage_gap_rows(const struct coverage_result *r)
+{
+	json_t *rows = json_array();
+
+	for (const struct coverage_gap *g = r->gaps; g < r->gaps + r->gaps_n;
+	     g++)
+		rows = with_row(
+		    rows, json_pack("{s:I, s:s, s:o, s:o, s:b}", "node",
+			      (json_int_t)g->node, "cluster", g->cluster,
+			      "from", time_or_null(g->from_ms), "until",
+			      json_time_ms(g->until_ms), "issuers_revoked",
+			      g->issuers_revoked));
+	return rows;
+}
+
+json_t *coverage_json(const struct coverage_result *r)
+{
 	return json_pack("{s:b, s:o, s:o, s:I, s:O, s:I}", "allowed",
-	    offline_was_allowed(&trust->policy), "nodes", nodes, "gaps", gaps,
-	    "late", (json_int_t)c->late, "implausible", c->implausible,
-	    "implausible_count", (json_int_t)c->implausible_n);
+	    r->allowed, "nodes", coverage_node_rows(r), "gaps",
+	    coverage_gap_rows(r), "late", (json_int_t)r->late, "implausible",
+	    r->implausible, "implausible_count", (json_int_t)r->implausible_n);
 }
 
 static const struct column node_columns[] = {
@@ -429,32 +490,31 @@ static const struct column implausible_columns[] = {
     {NULL, NULL, 0},
 };
 
-void coverage_print(FILE *f, const json_t *o)
+void coverage_print(FILE *f, const struct coverage_result *r)
 {
-	const json_t *gaps = json_object_get(o, "gaps");
-	uint64_t implausible = output_number(o, "implausible_count");
+	json_auto_t *nodes = coverage_node_rows(r),
+		    *gaps = coverage_gap_rows(r);
 
-	if (!json_is_true(json_object_get(o, "allowed")))
+	if (!r->allowed)
 		return;
 	fprintf(f,
 	    "Offline issuance was allowed. Records logged late: %llu. The log "
 	    "has each node's\ncertificates up to this time:\n\n",
-	    (unsigned long long)output_number(o, "late"));
-	output_table(f, json_object_get(o, "nodes"), node_columns);
-	if (json_array_size(gaps) > 0) {
+	    (unsigned long long)r->late);
+	output_table(f, nodes, node_columns);
+	if (r->gaps_n > 0) {
 		fputs("\nGaps: these removed nodes may have issued "
 		      "certificates that the log lacks.\n\n",
 		    f);
 		output_table(f, gaps, gap_columns);
 	}
-	if (implausible > 0) {
+	if (r->implausible_n > 0) {
 		fprintf(f,
 		    "\nLate records with an implausible time: %llu. The node's "
 		    "clock was wrong, or the\nnode is faulty or "
 		    "compromised.\n\n",
-		    (unsigned long long)implausible);
-		output_table(
-		    f, json_object_get(o, "implausible"), implausible_columns);
+		    (unsigned long long)r->implausible_n);
+		output_table(f, r->implausible, implausible_columns);
 	}
 	fputc('\n', f);
 }

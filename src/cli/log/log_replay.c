@@ -128,14 +128,14 @@ static enum code tell(const struct replay *r, struct err *e)
 	time_text_s(at, h->time_ms / 1000);
 	if (r->a->form == FORM_JSON)
 		return output_pack(r->a, e,
-		    "{s:I, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:O, s:O}",
+		    "{s:I, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:O, s:o}",
 		    "entries", (json_int_t)r->walk.log.leaves, "index",
 		    (json_int_t)h->index, "time", at, "signers",
 		    (json_int_t)r->walk.signers, "voters",
 		    (json_int_t)r->walk.voters, "certificates",
 		    (json_int_t)r->walk.certificates, "pruned",
 		    (json_int_t)r->walk.pruned, "outcomes", counts(r), "acts",
-		    r->walk.acts, "offline", r->walk.offline);
+		    r->walk.acts, "offline", coverage_json(&r->walk.offline));
 	fprintf(f,
 	    "The log is complete up to entry %llu (%s), signed by %zu of "
 	    "%zu voters: %llu entries, %llu certificates",
@@ -154,7 +154,7 @@ static enum code tell(const struct replay *r, struct err *e)
 			    outcome_name((enum ca_outcome)i),
 			    (unsigned long long)r->walk.count[i]);
 	fputs(".\n\n", f);
-	coverage_print(f, r->walk.offline);
+	coverage_print(f, &r->walk.offline);
 	return output_list(r->a, r->walk.acts, audit_columns, "", e);
 }
 

@@ -65,8 +65,9 @@ static enum code check_head(struct log_walk *w, struct err *e)
 	if (rc == E_OK)
 		rc = pki_head_check(v, &w->head, e);
 	w->signers = pki_head_signers(v, &w->head, &w->voters);
-	w->offline = coverage_json(w->coverage, v, w->head.head.time_ms);
-	return rc == E_OK && w->offline == NULL ? err_nomem(e) : rc;
+	return rc == E_OK ? coverage_conclude(&w->offline, w->coverage, v,
+				w->head.head.time_ms, e)
+			  : rc;
 }
 
 static enum code read_file(struct log_walk *w, struct err *e)
@@ -110,7 +111,7 @@ void log_walk_end(struct log_walk *w)
 	ca_replay_close(w->trust);
 	snapshot_file_close(&w->file);
 	json_decref(w->acts);
-	json_decref(w->offline);
+	coverage_result_free(&w->offline);
 	coverage_free(w->coverage);
 	buf_free(&w->state);
 }

@@ -18,7 +18,7 @@ struct log_walk {
 	struct ca_replay *trust;
 	json_t *acts; /* rows of acts_add */
 	struct coverage *coverage;
-	json_t *offline; /* its result */
+	struct coverage_result offline;
 	uint64_t count[CA_OUTCOMES], certificates, pruned;
 	struct buf state; /* for ca_state_read */
 	struct ca_signed_head head;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "base/values.h"
 #include "cli/report/report.h"
 #include "pki/pki.h"
 
@@ -119,14 +118,6 @@ void report_activity(struct report *r)
 
 /* ---- What the log lacks ---- */
 
-/* 0: the member is null. */
-static uint64_t time_of(const json_t *o, const char *name)
-{
-	uint64_t ms = 0;
-
-	return time_read(span_str(output_string(o, name)), &ms) ? ms : 0;
-}
-
 static void find_period_limits(struct report *r)
 {
 	char at[40];
@@ -152,15 +143,14 @@ static void find_period_limits(struct report *r)
 
 static void find_journals(struct report *r)
 {
-	const json_t *nodes = json_object_get(r->walk.offline, "nodes");
+	const struct coverage_result *o = &r->walk.offline;
 	char at[40];
 
-	for (size_t i = 0; i < json_array_size(nodes); i++) {
-		const json_t *n = json_array_get(nodes, i);
-		uint64_t complete_ms = time_of(n, "complete_until");
+	for (size_t i = 0; i < o->nodes_n; i++) {
+		const struct covered_node *n = &o->nodes[i];
 
-		if (complete_ms >= r->period.until_ms ||
-		    time_of(n, "may_issue_until") < r->period.since_ms)
+		if (n->complete_ms >= r->period.until_ms ||
+		    n->may_issue_ms < r->period.since_ms)
 			continue;
 		report_add(r, r->limits,
 		    json_sprintf(
@@ -168,47 +158,40 @@ static void find_journals(struct report *r)
 			"confirmed that the log has its certificates only up "
 			"to "
 			"%s. Later ones may still be in its journal.",
-			(unsigned long long)output_number(n, "node"),
-			output_string(n, "cluster"),
-			complete_ms == 0 ? "an unknown time"
-					 : report_time(at, complete_ms)));
+			(unsigned long long)n->node, n->cluster,
+			n->complete_ms == 0 ? "an unknown time"
+					    : report_time(at, n->complete_ms)));
 	}
 }
 
 static void find_gaps(struct report *r)
 {
-	const json_t *gaps = json_object_get(r->walk.offline, "gaps");
-	uint64_t implausible =
-	    output_number(r->walk.offline, "implausible_count");
+	const struct coverage_result *o = &r->walk.offline;
 	char from[40], until[40];
 
-	for (size_t i = 0; i < json_array_size(gaps); i++) {
-		const json_t *g = json_array_get(gaps, i);
-		uint64_t from_ms = time_of(g, "from");
+	for (size_t i = 0; i < o->gaps_n; i++) {
+		const struct coverage_gap *g = &o->gaps[i];
 
-		if (from_ms > r->period.until_ms ||
-		    time_of(g, "until") < r->period.since_ms)
+		if (g->from_ms > r->period.until_ms ||
+		    g->until_ms < r->period.since_ms)
 			continue;
 		report_add(r, r->limits,
 		    json_sprintf(
 			"Node %llu (%s) was removed. What it may have issued "
 			"without a quorum from %s to %s is not in the log. Its "
 			"issuers are %s.",
-			(unsigned long long)output_number(g, "node"),
-			output_string(g, "cluster"),
-			from_ms == 0 ? "an unknown time"
-				     : report_time(from, from_ms),
-			report_time(until, time_of(g, "until")),
-			json_is_true(json_object_get(g, "issuers_revoked"))
-			    ? "revoked"
-			    : "not revoked"));
+			(unsigned long long)g->node, g->cluster,
+			g->from_ms == 0 ? "an unknown time"
+					: report_time(from, g->from_ms),
+			report_time(until, g->until_ms),
+			g->issuers_revoked ? "revoked" : "not revoked"));
 	}
-	if (implausible > 0)
+	if (o->implausible_n > 0)
 		report_add(r, r->limits,
 		    json_sprintf("Records with an implausible time of offline "
 				 "issuance: %llu. They may be counted in the "
 				 "wrong period.",
-			(unsigned long long)implausible));
+			(unsigned long long)o->implausible_n));
 }
 
 static void find_unlogged_issuers(struct report *r)
@@ -268,11 +251,11 @@ static const struct column implausible_columns[] = {
 
 static void add_offline(struct report *r)
 {
-	const json_t *o = r->walk.offline;
+	const struct coverage_result *o = &r->walk.offline;
 	struct buf *out = &r->html;
 
 	html_element(out, "h3", "Issuance without a quorum");
-	if (!json_is_true(json_object_get(o, "allowed"))) {
+	if (!o->allowed) {
 		html_element(out, "p",
 		    "The policy never allowed it, so a node logs each "
 		    "certificate before it hands it out.");
@@ -285,12 +268,12 @@ static void add_offline(struct report *r)
 	    "is still waiting. Records of the whole log that came from "
 	    "journals: "
 	    "%llu.",
-	    (unsigned long long)output_number(o, "late"));
-	html_table(out, json_object_get(o, "nodes"), complete_columns,
-	    "No member issues.");
-	html_table(out, json_object_get(o, "gaps"), gap_columns,
+	    (unsigned long long)o->late);
+	report_table(
+	    r, coverage_node_rows(o), complete_columns, "No member issues.");
+	report_table(r, coverage_gap_rows(o), gap_columns,
 	    "No removed node has left a gap.");
-	html_table(out, json_object_get(o, "implausible"), implausible_columns,
+	html_table(out, o->implausible, implausible_columns,
 	    "No record from a journal has an implausible time.");
 }
 

@@ -48,13 +48,17 @@ TEST(a_pruned_statement_claims_no_completeness)
 	    .issuers = &issuer,
 	    .issuers_n = 1};
 	struct coverage *c = coverage_new();
+	struct coverage_result result;
 	json_t *o, *row;
 
 	coverage_skip(c);
-	o = coverage_json(c, &v, STATED_MS);
+	assert_int_equal(
+	    coverage_conclude(&result, c, &v, STATED_MS, NULL), E_OK);
+	o = coverage_json(&result);
 	row = json_array_get(json_object_get(o, "nodes"), 0);
 	assert_true(json_is_null(json_object_get(row, "complete_until")));
 	assert_true(json_is_string(json_object_get(row, "may_issue_until")));
 	json_decref(o);
+	coverage_result_free(&result);
 	coverage_free(c);
 }
