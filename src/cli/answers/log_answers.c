@@ -54,3 +54,11 @@ struct entry_answer entry_answer_at(const json_t *entries, size_t i)
 	    .base64 = text_of(row, "entry"),
 	};
 }
+
+struct merge_answer merge_answer_read(const json_t *o)
+{
+	return (struct merge_answer){
+	    .repeated = has_word(o, "outcome", "repeated"),
+	    .revoked = said_of(o, "revoked"),
+	};
+}

@@ -6,6 +6,7 @@
 #ifndef QUORATE_CLI_ANSWERS_LOG_ANSWERS_H
 #define QUORATE_CLI_ANSWERS_LOG_ANSWERS_H
 
+#include "cli/answers/yes_no.h"
 #include "json/json.h"
 
 /* GET /v1/head, or a head in one of the operator directory's files. */
@@ -50,5 +51,13 @@ struct entry_answer {
 };
 
 struct entry_answer entry_answer_at(const json_t *entries, size_t i);
+
+/* POST /v1/offline/certs, if the node has accepted the record. */
+struct merge_answer {
+	bool repeated; /* the log had it already */
+	struct yes_no revoked;
+};
+
+struct merge_answer merge_answer_read(const json_t *o);
 
 #endif

@@ -17,6 +17,13 @@ static inline const char *text_of(const json_t *o, const char *name)
 	return text != NULL ? text : "";
 }
 
+static inline const char *text_at(const json_t *list, size_t i)
+{
+	const char *text = json_string_value(json_array_get(list, i));
+
+	return text != NULL ? text : "";
+}
+
 static inline bool has_word(const json_t *o, const char *name, const char *word)
 {
 	return strcmp(text_of(o, name), word) == 0;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "ca/apply/custody.h"
 #include "ca/apply/offline.h"
+#include "cli/answers/log_answers.h"
 #include "cli/change/survivor_note.h"
 #include "cli/session/newest_head.h"
 #include "cli/session/audit.h"
@@ -18,27 +19,34 @@
 
 /* ---- The log's trust, and what the operator knows beyond it ---- */
 
+static bool same_entry(const json_t *known, const json_t *logged, size_t i)
+{
+	const char *ours = entry_answer_at(known, i).base64;
+
+	return ours[0] != '\0' &&
+	       strcmp(ours, entry_answer_at(logged, i).base64) == 0;
+}
+
 /* The operator directory's entries were verified when they were saved. */
 static enum code find_undone(struct recovery *r, const struct session *s,
     const json_t *logged, struct err *e)
 {
-	const json_t *known = json_object_get(s->kept, "entries");
+	const struct entries_answer known = entries_answer_read(s->kept);
 	const struct ca_view *v;
 	size_t i = 0;
 	enum code rc;
 
-	while (i < json_array_size(known) &&
-	       json_equal(json_object_get(json_array_get(known, i), "entry"),
-		   json_object_get(json_array_get(logged, i), "entry")))
+	while (i < known.n && same_entry(known.entries, logged, i))
 		i++;
-	if (i == json_array_size(known))
+	if (i == known.n)
 		return E_OK;
-	for (rc = ca_replay_view(s->trust, &v, e);
-	     rc == E_OK && i < json_array_size(known); i++) {
+	for (rc = ca_replay_view(s->trust, &v, e); rc == E_OK && i < known.n;
+	     i++) {
 		struct ca_trust_entry t;
 		CLEANUP(buf_free) struct buf raw = {0};
 
-		rc = json_entry_read(json_array_get(known, i), &t, &raw, e);
+		rc = json_entry_read(
+		    entry_answer_at(known.entries, i).json, &t, &raw, e);
 		if (rc == E_OK)
 			rc = acts_add(r->undone, v, &t, ACTS_UNCOUNTED, e);
 		r->trust_lost = t.index;
@@ -47,25 +55,24 @@ static enum code find_undone(struct recovery *r, const struct session *s,
 }
 
 enum code recovery_read(struct recovery *r, const struct session *s,
-    const json_t *facts, bool restores, struct err *e)
+    const struct log_facts *facts, bool restores, struct err *e)
 {
-	const json_t *logged = json_object_get(facts, "trust");
 	enum code rc;
 
 	*r = (struct recovery){.restores = restores,
-	    .node = output_number(facts, "node"),
-	    .last_index = output_number(facts, "last_index"),
-	    .last_time_ms = output_number(facts, "last_time_ms"),
+	    .node = facts->node,
+	    .last_index = facts->last_index,
+	    .last_time_ms = facts->last_time_ms,
 	    .undone = json_array(),
-	    .suspended = json_is_true(json_object_get(facts, "suspended")),
-	    .certified = json_incref(json_object_get(facts, "certified"))};
+	    .suspended = facts->suspended.yes,
+	    .certified = json_incref(facts->certified)};
 	if ((rc = ca_replay_open(&r->trust, pki_ca_crypto(), e)) != E_OK ||
-	    (rc = json_trust_take(r->trust, logged, e)) != E_OK ||
+	    (rc = json_trust_take(r->trust, facts->trust, e)) != E_OK ||
 	    (rc = ca_replay_view(r->trust, &r->view, e)) != E_OK)
 		return err_wrap(e, rc, "the log's trust entries do not verify");
 	rc = trust_check_root(r->view, buf_span(&s->root_pem), e);
 	if (rc == E_OK)
-		rc = find_undone(r, s, logged, e);
+		rc = find_undone(r, s, facts->trust, e);
 	return rc == E_OK ? revoked_file_recall(s->dir, r->view, r->undone, e)
 			  : rc;
 }
@@ -494,10 +501,10 @@ enum code recovery_read_request(struct recovery *r, const struct session *s,
 {
 	json_auto_t *o = NULL;
 	enum code rc = json_need_object(block, &o, e);
+	const struct log_facts facts = log_facts_read(o);
 
 	if (rc == E_OK)
-		rc = recovery_read(r, s, o,
-		    strcmp(output_string(o, "kind"), "restore") == 0, e);
+		rc = recovery_read(r, s, &facts, facts.asks_restore, e);
 	if (rc == E_OK) /* the signer is then told to delete SESSION_TRUST */
 		(void)recovery_keep_revoked(r, s);
 	if (rc == E_OK)

@@ -4,6 +4,7 @@
 #ifndef QUORATE_CLI_RECOVERY_H
 #define QUORATE_CLI_RECOVERY_H
 
+#include "cli/answers/volume_facts.h"
 #include "cli/session/session.h"
 
 /* Starts as {0}. */
@@ -22,10 +23,9 @@ struct recovery {
 	bool suspended;    /* the node is, by its own log; nor this */
 };
 
-/* facts: {node, last_index, last_time_ms, trust, certified, suspended}.  The
- * trust entries must follow from the session's root. */
+/* The trust entries of the facts must follow from the session's root. */
 enum code recovery_read(struct recovery *r, const struct session *s,
-    const json_t *facts, bool restores, struct err *e) MUST_CHECK;
+    const struct log_facts *facts, bool restores, struct err *e) MUST_CHECK;
 /* Saves the undone revocations of issuers in the operator directory.  False,
  * after a warning, if that fails. */
 bool recovery_keep_revoked(const struct recovery *r, const struct session *s);

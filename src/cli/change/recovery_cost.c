@@ -1,9 +1,6 @@
 /* recovery_cost.c -- Says whom the revocation of the removed nodes' issuers
  * cuts off.  The log lacks what those nodes issued after it ends. */
-#include <string.h>
-
 #include "base/clock.h"
-#include "base/text.h"
 #include "ca/apply/descent.h"
 #include "cli/change/foresight.h"
 #include "cli/change/recovery.h"
@@ -33,33 +30,31 @@ static bool has_ended(
 	return false;
 }
 
-static void add(struct cost *c, const json_t *row)
+static void add(struct cost *c, const struct certified_row *row)
 {
-	c->certificates += output_number(row, "certificates");
-	(void)json_object_update(c->holders, json_object_get(row, "workloads"));
+	c->certificates += row->certificates;
+	(void)json_object_update(c->holders, row->workloads);
 }
 
 static void count(const struct recovery *r, const struct ca_view *after,
     struct cost *all, struct cost *descendants)
 {
-	uint8_t ids[(1 + DESCENT_MAX) * CA_KEY_ID_LEN];
 	const struct ca_issuer *own;
-	const char *hex;
-	json_t *row;
+	const char *name;
+	json_t *value;
 
-	json_object_foreach(r->certified, hex, row)
+	json_object_foreach(r->certified, name, value)
 	{
-		size_t len = strlen(hex) / 2;
+		struct certified_row row;
 
-		if (len < CA_KEY_ID_LEN || len > sizeof(ids) ||
-		    hex_decode(ids, len, hex, NULL) != E_OK ||
-		    !has_ended(r, after, span_of(ids, len)) ||
-		    ((own = ca_view_issuer(r->view, ids)) != NULL &&
+		if (!certified_row_read(&row, name, value) ||
+		    !has_ended(r, after, span_of(row.key_ids, row.len)) ||
+		    ((own = ca_view_issuer(r->view, row.key_ids)) != NULL &&
 			own->state == CA_ISSUER_REVOKED))
 			continue;
-		add(all, row);
-		if (!has_ended(r, after, span_of(ids, CA_KEY_ID_LEN)))
-			add(descendants, row);
+		add(all, &row);
+		if (!has_ended(r, after, span_of(row.key_ids, CA_KEY_ID_LEN)))
+			add(descendants, &row);
 	}
 }
 

@@ -5,20 +5,35 @@
 #include "datadir/recovery/alone.h"
 #include "json/json.h"
 
+static size_t count_voters(const struct recovery *r)
+{
+	size_t voters = 0;
+
+	for (size_t i = 0; i < r->view->nodes_n; i++)
+		voters += r->view->nodes[i].member == CA_MEMBER_VOTER;
+	return voters;
+}
+
+static bool removes_any(const struct recovery *r)
+{
+	for (size_t i = 0; i < r->view->nodes_n; i++)
+		if (alone_removes(&r->view->nodes[i], r->node))
+			return true;
+	return false;
+}
+
 static json_t *found_json(const struct recovery *r)
 {
 	json_t *o = json_object(), *gone = json_array();
-	size_t voters = 0;
 
 	for (size_t i = 0; i < r->view->nodes_n; i++) {
 		const struct ca_node *n = &r->view->nodes[i];
 
-		voters += n->member == CA_MEMBER_VOTER;
 		if (alone_removes(n, r->node))
 			json_array_append_new(gone, json_u64(n->id));
 	}
 	json_set(o, "node", json_u64(r->node));
-	json_set(o, "voters", json_u64(voters));
+	json_set(o, "voters", json_u64(count_voters(r)));
 	json_set(o, "removed", gone);
 	json_set(o, "last_index", json_u64(r->last_index));
 	json_set(o, "last_time", json_time_ms(r->last_time_ms));
@@ -27,14 +42,14 @@ static json_t *found_json(const struct recovery *r)
 	return o;
 }
 
-static void tell(const struct lost *l, const json_t *found)
+static void tell(const struct lost *l)
 {
 	fprintf(output_later(l->a->out),
 	    "\nRecovery makes node %llu the only voter (there are %llu now). "
 	    "It removes these nodes, which must never start again with "
 	    "their existing data:\n",
 	    (unsigned long long)l->recovery.node,
-	    (unsigned long long)output_number(found, "voters"));
+	    (unsigned long long)count_voters(&l->recovery));
 	lost_tell(l);
 	lost_issuers_tell(l);
 }
@@ -87,14 +102,16 @@ static enum code take(struct lost *l, const struct ca_node *self, struct err *e)
 	return rc;
 }
 
-static enum code report(const struct lost *l, const struct ca_node *self,
-    json_t *found, struct err *e)
+static enum code report(
+    const struct lost *l, const struct ca_node *self, struct err *e)
 {
 	bool yes = cli_flag(l->a, "--yes");
+	json_auto_t *found = found_json(&l->recovery),
+		    *steps = lost_steps(l, self);
 
 	json_set(found, "done", json_boolean(yes));
 	json_set(found, "issuers_revoked", json_u64(l->issuers_revoked));
-	json_set(found, "next", lost_steps(l, self));
+	json_set(found, "next", json_incref(steps));
 	if (l->a->form == FORM_JSON)
 		return output_json(l->a->out, found, e);
 	if (cli_value(l->a, "--approval") != NULL)
@@ -112,11 +129,11 @@ static enum code report(const struct lost *l, const struct ca_node *self,
 	    "Recovery is complete. Node %llu (%.*s) is the only voter, and the "
 	    "others must never start again with their data.\n",
 	    (unsigned long long)self->id, SPAN_ARG(self->cluster));
-	lost_tell_steps(l, json_object_get(found, "next"));
+	lost_tell_steps(l, steps);
 	return E_OK;
 }
 
-static enum code go_on(struct lost *l, json_t *found, struct err *e)
+static enum code go_on(struct lost *l, struct err *e)
 {
 	const struct recovery *r = &l->recovery;
 	const struct ca_node *self = ca_view_node(r->view, r->node);
@@ -125,7 +142,7 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 	if (self == NULL)
 		return err_set(e, E_CORRUPT, "node %llu is not in its own log",
 		    (unsigned long long)r->node);
-	if (json_array_size(json_object_get(found, "removed")) == 0)
+	if (!removes_any(r))
 		return err_set(e, E_CONFLICT,
 		    "node %llu is already the only member and needs no "
 		    "recovery%s. If an interrupted run recovered it, go on at "
@@ -133,7 +150,7 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 		    (unsigned long long)r->node,
 		    l->volume.restarts ? "" : "; start it");
 	if (l->a->form != FORM_JSON)
-		tell(l, found);
+		tell(l);
 	rc = recovery_check_signer(r, l->s, e);
 	if (rc == E_OK)
 		rc = check_standing(l, e);
@@ -147,22 +164,21 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 		rc = lost_issuers_order(l, self, e);
 	if (rc == E_OK && cli_flag(l->a, "--yes"))
 		rc = take(l, self, e);
-	return rc == E_OK ? report(l, self, found, e) : rc;
+	return rc == E_OK ? report(l, self, e) : rc;
 }
 
 enum code alone_run(struct cli_args *a, struct err *e)
 {
 	struct disk_call c = {.operation = "describe"};
 	struct lost l = {0};
-	json_auto_t *found = NULL;
 	enum code rc = lost_open(&l, a, e);
 
 	if (rc == E_OK)
 		rc = volume_run(&l.volume, &c, json_object(), e);
-	l.facts = c.reply;
+	l.facts = log_facts_read(c.reply);
 	if (rc == E_OK)
-		rc = recovery_read(&l.recovery, l.s, l.facts, false, e);
+		rc = recovery_read(&l.recovery, l.s, &l.facts, false, e);
 	if (rc == E_OK)
-		rc = go_on(&l, found = found_json(&l.recovery), e);
+		rc = go_on(&l, e);
 	return lost_close(&l, rc, e);
 }

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "ca/model/heirs.h"
+#include "cli/answers/log_answers.h"
 #include "cli/certs/target.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -74,6 +75,7 @@ static enum code submit(
 	    .type = "application/octet-stream",
 	    .body = raw};
 	struct submission *w = arg;
+	struct merge_answer merged;
 	json_t *o;
 	enum code rc;
 
@@ -95,11 +97,12 @@ static enum code submit(
 			w->why = *e;
 		return E_OK;
 	}
-	if (strcmp(output_string(o, "outcome"), "repeated") == 0)
+	merged = merge_answer_read(o);
+	if (merged.repeated)
 		w->repeated++;
 	else
 		w->logged++;
-	w->revoked += json_is_true(json_object_get(o, "revoked"));
+	w->revoked += merged.revoked.yes;
 	json_decref(o);
 	return E_OK;
 }

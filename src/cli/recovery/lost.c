@@ -337,15 +337,6 @@ static size_t count_revoked(const struct ca_view *v)
 	return n;
 }
 
-static void note_recovered(const struct lost *l, const struct ca_view *v)
-{
-	for (size_t i = 0; i < v->custodies_n; i++)
-		if (v->custodies[i].first == l->recovery.node)
-			json_array_append_new(
-			    json_object_get(l->facts, "holds"),
-			    json_hex(v->custodies[i].issuer, CA_KEY_ID_LEN));
-}
-
 enum code lost_order(struct lost *l, const struct ca_node *stays,
     const struct ca_admin *first, size_t n, struct err *e)
 {
@@ -369,8 +360,6 @@ enum code lost_order(struct lost *l, const struct ca_node *stays,
 	if (rc == E_OK)
 		l->issuers_revoked =
 		    count_revoked(o.view) - count_revoked(l->recovery.view);
-	if (rc == E_OK)
-		note_recovered(l, o.view);
 	ca_replay_close(l->after);
 	l->after = o.trust;
 	l->view_after = o.view;
@@ -397,7 +386,7 @@ enum code lost_close(struct lost *l, enum code rc, struct err *e)
 {
 	recovery_free(&l->recovery);
 	ca_replay_close(l->after);
-	json_decref(l->facts);
+	json_decref(l->facts.json);
 	json_decref(l->entries);
 	return volume_close(&l->volume, rc, e);
 }

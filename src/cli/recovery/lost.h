@@ -21,7 +21,7 @@ struct lost {
 	struct cli_args *a;
 	struct session *s;
 	struct volume volume;
-	json_t *facts; /* as offline_describe */
+	struct log_facts facts; /* lost_close drops their JSON */
 	struct recovery recovery;
 	json_t *entries; /* from lost_order, for the volume */
 	bool requested;  /* lost_order failed, and wrote an approval request */

@@ -25,17 +25,18 @@ static void tell_clock(const struct lost *l)
 	    now, last);
 }
 
-static bool holds(const struct lost *l, const char *key_id)
+/* Has the node that stays the key of that shared issuer, or will it have once
+ * the entries of lost_order are stored? */
+static bool holds(const struct lost *l, const struct ca_issuer *is)
 {
-	const json_t *list = json_object_get(l->facts, "holds");
+	const struct ca_view *after = l->view_after;
 
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const char *one = json_string_value(json_array_get(list, i));
-
-		if (one != NULL && strcmp(one, key_id) == 0)
+	for (size_t i = 0; after != NULL && i < after->custodies_n; i++)
+		if (after->custodies[i].first == l->recovery.node &&
+		    memcmp(after->custodies[i].issuer, is->key_id,
+			CA_KEY_ID_LEN) == 0)
 			return true;
-	}
-	return false;
+	return log_facts_holds(&l->facts, is->key_id);
 }
 
 /* The operator directory has its revocation, which this log lacks. */
@@ -53,14 +54,12 @@ static bool comes_back(const struct lost *l, const struct ca_issuer *is)
 bool lost_signs_with_revoked(const struct lost *l)
 {
 	const struct ca_view *v = l->recovery.view;
-	char key_id[2 * CA_KEY_ID_LEN + 1];
 
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		const struct ca_issuer *is = &v->issuers[i];
 
-		hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
 		if (is->state == CA_ISSUER_ACTIVE && comes_back(l, is) &&
-		    (is->node == l->recovery.node || holds(l, key_id)))
+		    (is->node == l->recovery.node || holds(l, is)))
 			return true;
 	}
 	return false;
@@ -68,14 +67,8 @@ bool lost_signs_with_revoked(const struct lost *l)
 
 const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is)
 {
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-	const json_t *list;
-
-	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-	list = json_object_get(json_object_get(l->facts, "copies"), key_id);
-	return recovery_is_shared(is) && !was_revoked(l, is) &&
-		       json_array_size(list) > 0
-		   ? list
+	return recovery_is_shared(is) && !was_revoked(l, is)
+		   ? log_facts_copies(&l->facts, is->key_id)
 		   : NULL;
 }
 
@@ -105,7 +98,7 @@ void lost_tell(const struct lost *l)
 			    "ends. Clients trust it until you revoke it "
 			    "again.\n",
 			    key_id);
-		else if (holds(l, key_id))
+		else if (holds(l, &v->issuers[i]))
 			fprintf(f,
 			    "Shared issuer %.12s goes on. Long-lived "
 			    "certificates that this log lacks stay valid for "
@@ -193,8 +186,8 @@ static void add_shared_steps(
 
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
-		if (!recovery_is_shared(&v->issuers[i]) || holds(l, key_id) ||
-		    was_revoked(l, &v->issuers[i]))
+		if (!recovery_is_shared(&v->issuers[i]) ||
+		    holds(l, &v->issuers[i]) || was_revoked(l, &v->issuers[i]))
 			continue;
 		if (lost_copies(l, &v->issuers[i]) != NULL) {
 			recoverable = true;

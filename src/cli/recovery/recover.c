@@ -1,6 +1,7 @@
 /* quorate recover: of two logs one goes on, and a node takes it over. */
 #include <string.h>
 
+#include "cli/answers/volume_facts.h"
 #include "cli/keys/passphrase.h"
 #include "cli/recovery/alone.h"
 #include "cli/recovery/lost_issuers.h"
@@ -8,33 +9,29 @@
 #include "cli/recovery/volume.h"
 #include "cli/session/audit.h"
 
-static void tell(FILE *f, const json_t *o)
+static void tell(FILE *f, const struct fork_facts *found)
 {
-	const json_t *commands = json_object_get(o, "commands_lost");
-	const json_t *both = json_object_get(o, "signed_both"), *row;
-	json_t *lost = json_object_get(o, "certificates_lost"), *count;
+	const json_t *commands = found->commands_lost;
 	const char *name;
-	size_t i;
+	json_t *count;
 
 	fprintf(f,
 	    "The logs of node %llu (this node) and node %llu fork at Raft "
 	    "index %llu.\n",
-	    (unsigned long long)output_number(o, "node"),
-	    (unsigned long long)output_number(o, "from"),
-	    (unsigned long long)output_number(o, "differ_at"));
-	json_array_foreach(both, i, row)
-	{
+	    (unsigned long long)found->node, (unsigned long long)found->from,
+	    (unsigned long long)found->differ_at);
+	for (size_t i = 0; i < found->signed_both_n; i++) {
 		fprintf(f,
-		    "Node %lld signed both logs: it is compromised, or its "
+		    "Node %llu signed both logs: it is compromised, or its "
 		    "disk was restored from a backup. Isolate it and remove "
 		    "it.\n",
-		    (long long)json_integer_value(row));
+		    (unsigned long long)volume_node_at(found->signed_both, i));
 	}
 	fprintf(f,
 	    "\nOnly this node's log has:\n"
 	    "  certificates of its own issuer: %llu (it will log them again)\n",
-	    (unsigned long long)output_number(o, "certificates_again"));
-	json_object_foreach(lost, name, count)
+	    (unsigned long long)found->certificates_again);
+	json_object_foreach(found->certificates_lost, name, count)
 	{
 		fprintf(f, "  certificates of issuer ");
 		output_text(f, name);
@@ -52,10 +49,10 @@ static void tell(FILE *f, const json_t *o)
 		   "have, delete trust.json in your operator directory.\n");
 }
 
-static const char *why_not(const json_t *o)
+static const char *why_not(const struct fork_facts *found)
 {
-	uint64_t own = output_number(o, "applied");
-	uint64_t other = output_number(o, "other_applied");
+	uint64_t own = found->applied;
+	uint64_t other = found->other_applied;
 
 	if (own < other)
 		return "The logs have not forked; this node is only behind. "
@@ -69,17 +66,19 @@ static const char *why_not(const json_t *o)
 static enum code report(
     struct cli_args *a, const struct volume *own, json_t *o, struct err *e)
 {
+	const struct fork_facts found = fork_facts_read(o);
+
 	if (a->form == FORM_JSON) {
 		json_object_del(o, "applied");
 		json_object_del(o, "other_applied");
 		return output_json(a->out, o, e);
 	}
-	if (output_number(o, "differ_at") == 0) {
-		fprintf(a->out, "%s Nothing was changed.\n", why_not(o));
+	if (found.differ_at == 0) {
+		fprintf(a->out, "%s Nothing was changed.\n", why_not(&found));
 		return E_OK;
 	}
 	fputc('\n', output_later(a->out));
-	tell(output_later(a->out), o);
+	tell(output_later(a->out), &found);
 	if (!cli_flag(a, "--yes")) {
 		fprintf(a->out, "The logs have forked. Dry run. Add --yes to "
 				"replace this node's "
@@ -90,7 +89,7 @@ static enum code report(
 	    "This node now has the other node's log%s. Its previous data is "
 	    "kept in ",
 	    own->restarts ? "" : "; start it");
-	output_text(a->out, output_string(o, "kept"));
+	output_text(a->out, found.kept);
 	fputs(".\n", a->out);
 	return E_OK;
 }

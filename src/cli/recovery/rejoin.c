@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "ca/apply/standing.h"
+#include "cli/answers/log_answers.h"
+#include "cli/answers/volume_facts.h"
 #include "cli/change/change.h"
 #include "cli/admission/approve.h"
 #include "cli/admission/invite.h"
@@ -29,14 +31,9 @@ struct rejoining {
 	FILE *words;
 	struct volume volume;
 	char dir[PATH_MAX], aside[PATH_MAX], cluster[CA_NAME_MAX + 1];
-	json_t *facts;  /* as removed_describe */
+	struct removed_facts facts;
 	json_t *result; /* for -o json */
 };
-
-static bool fact(const struct rejoining *w, const char *name)
-{
-	return json_is_true(json_object_get(w->facts, name));
-}
 
 static enum code finish(const struct rejoining *w, uint64_t node, struct err *e)
 {
@@ -122,22 +119,24 @@ static enum code check_address(
 static enum code check_prefix(const struct rejoining *w, struct err *e)
 {
 	char path[64];
-	json_t *past = NULL;
+	struct past_answer past;
+	json_t *o = NULL;
 	enum code rc;
 
-	if (output_string(w->facts, "unreadable")[0] != '\0')
+	if (w->facts.unreadable[0] != '\0')
 		return err_set(e, E_CONFLICT,
 		    "this node's log cannot be compared with the members' "
 		    "(%s); add --force to give it up",
-		    output_string(w->facts, "unreadable"));
+		    w->facts.unreadable);
 	(void)snprintf(path, sizeof(path), "/v1/past?size=%llu",
-	    (unsigned long long)output_number(w->facts, "tree_size"));
-	rc = session_get(w->s, path, &past, e);
+	    (unsigned long long)w->facts.tree_size);
+	rc = session_get(w->s, path, &o, e);
 	if (rc != E_OK &&
 	    rc != E_INVAL) /* which says that this log is shorter */
 		return rc;
-	if (rc == E_OK && json_equal(json_object_get(past, "root"),
-			      json_object_get(w->facts, "root")))
+	if (rc == E_OK && past_answer_read(&past, o, NULL) == E_OK &&
+	    w->facts.has_root &&
+	    memcmp(past.root, w->facts.root, SHA256_LEN) == 0)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
 	    "this node has log entries that the members lack, and revocations "
@@ -146,11 +145,9 @@ static enum code check_prefix(const struct rejoining *w, struct err *e)
 
 static enum code check_one_log(const struct rejoining *w, struct err *e)
 {
-	const json_t *ids = json_object_get(w->facts, "has_removed");
-
-	for (size_t i = 0; i < json_array_size(ids); i++) {
-		const struct ca_node *n = ca_view_node(w->view,
-		    (uint64_t)json_integer_value(json_array_get(ids, i)));
+	for (size_t i = 0; i < w->facts.has_removed_n; i++) {
+		const struct ca_node *n = ca_view_node(
+		    w->view, volume_node_at(w->facts.has_removed, i));
 
 		if (n != NULL && !n->removed)
 			return err_set(e, E_CONFLICT,
@@ -166,7 +163,8 @@ static enum code check_removed(struct rejoining *w, uint64_t id, struct err *e)
 {
 	const struct ca_node *n = ca_view_node(w->view, id);
 	uint8_t ours[SHA256_LEN], its[SHA256_LEN];
-	enum code rc = json_need_hex(w->facts, "genesis", its, sizeof(its), e);
+	enum code rc =
+	    json_need_hex(w->facts.json, "genesis", its, sizeof(its), e);
 
 	if (rc != E_OK)
 		return rc;
@@ -180,7 +178,7 @@ static enum code check_removed(struct rejoining *w, uint64_t id, struct err *e)
 		    "%s belongs to node %llu, which this log has not "
 		    "removed; see docs/how-to/replace-node.md",
 		    w->dir, (unsigned long long)id);
-	if (fact(w, "runs"))
+	if (w->facts.runs.yes)
 		return err_set(e, E_CONFLICT,
 		    "the removed node %llu still runs; stop it first",
 		    (unsigned long long)id);
@@ -208,7 +206,7 @@ static enum code submit_journal(struct rejoining *w, struct err *e)
 	struct submission sent = {.s = w->s};
 	enum code rc;
 
-	w->volume.dir = fact(w, "aside") ? w->aside : w->dir;
+	w->volume.dir = w->facts.aside.yes ? w->aside : w->dir;
 	rc = submission_from(&sent, &w->volume, e);
 	w->volume.dir = w->dir;
 	if (rc != E_OK)
@@ -239,10 +237,10 @@ static enum code retire(struct rejoining *w, uint64_t id, struct err *e)
 	    (unsigned long long)id, w->cluster, w->aside);
 	if (!cli_flag(w->a, "--yes"))
 		return E_OK;
-	if ((rc = submit_journal(w, e)) != E_OK || fact(w, "aside"))
+	if ((rc = submit_journal(w, e)) != E_OK || w->facts.aside.yes)
 		return rc;
 	return volume_do(
-	    &w->volume, "removed-set-aside", json_incref(w->facts), e);
+	    &w->volume, "removed-set-aside", json_incref(w->facts.json), e);
 }
 
 static enum code make_room(struct rejoining *w, struct err *e)
@@ -250,11 +248,11 @@ static enum code make_room(struct rejoining *w, struct err *e)
 	struct disk_call c = {.operation = "removed-describe"};
 	enum code rc = volume_run(&w->volume, &c, json_object(), e);
 
-	w->facts = c.reply;
+	w->facts = removed_facts_read(c.reply);
 	if (rc != E_OK)
 		return rc;
-	if (output_number(w->facts, "node") != 0)
-		return retire(w, output_number(w->facts, "node"), e);
+	if (w->facts.node != 0)
+		return retire(w, w->facts.node, e);
 	if (!w->volume.in_cluster)
 		return err_set(e, E_NOTFOUND,
 		    "%s is not a removed node's data directory; for a new "
@@ -274,8 +272,7 @@ static enum code invite(struct rejoining *w, struct join_request *r,
 	enum code rc;
 
 	if (!w->volume.in_cluster)
-		return invite_here(w->s, w->dir, w->aside,
-		    output_number(w->facts, "node"), r, e);
+		return invite_here(w->s, w->dir, w->aside, w->facts.node, r, e);
 	w->volume.restarts =
 	    true; /* also if the operator stopped the old one */
 	rc = volume_close(&w->volume, E_OK, e);
@@ -372,7 +369,7 @@ enum code rejoin_run(struct cli_args *a, struct err *e)
 
 	if (rc == E_OK)
 		rc = rejoin(&w, e);
-	json_decref(w.facts);
+	json_decref(w.facts.json);
 	json_decref(w.result);
 	return volume_close(&w.volume, rc, e);
 }

@@ -130,8 +130,8 @@ static enum code read_request(struct restoring *w, struct err *e)
 	struct join_request *r = &w->request;
 	struct pki_path path;
 	CLEANUP(buf_free) struct buf body = {0};
-	enum code rc =
-	    json_need_base64(w->lost.facts, "request", REQUEST_MAX, &body, e);
+	enum code rc = json_need_base64(
+	    w->lost.facts.json, "request", REQUEST_MAX, &body, e);
 
 	if (rc == E_OK)
 		rc = join_request_parse(r, buf_span(&body), e);
@@ -191,10 +191,10 @@ static enum code stage(struct restoring *w, struct err *e)
 	if (rc == E_OK)
 		rc = volume_run(&l->volume, &c, json_incref(args), e);
 	progress_end(&progress);
-	l->facts = c.reply;
+	l->facts = log_facts_read(c.reply);
 	w->staged = rc == E_OK && !w->resumes;
 	if (rc == E_OK)
-		rc = recovery_read(&l->recovery, l->s, l->facts, true, e);
+		rc = recovery_read(&l->recovery, l->s, &l->facts, true, e);
 	if (rc == E_OK && w->resumes)
 		rc = check_same(w, e);
 	return rc == E_OK ? read_request(w, e) : rc;

@@ -48,6 +48,18 @@ TEST(a_page_of_entries_ends_at_its_last_one)
 	assert_int_equal(entries_answer_read(NULL).last_index, 0);
 }
 
+TEST(a_merged_record_is_repeated_or_revoked_only_if_the_node_says_so)
+{
+	json_auto_t *o =
+	    json_pack("{s:s, s:b}", "outcome", "repeated", "revoked", true);
+	const struct merge_answer said = merge_answer_read(o);
+	const struct merge_answer silent = merge_answer_read(NULL);
+
+	assert_true(said.repeated && said.revoked.yes);
+	assert_false(
+	    silent.repeated || silent.revoked.yes || silent.revoked.no);
+}
+
 TEST(only_an_event_of_pruned_records_has_several_leaves)
 {
 	json_auto_t *o = json_pack("{s:[o, o]}", "logged",
