@@ -24,10 +24,12 @@ static enum member_state state_of(const json_t *row)
 static void read_member(void *out, const json_t *row)
 {
 	*(struct member_status *)out = (struct member_status){
+	    .json = row,
 	    .id = number_of(row, "id"),
 	    .applied = number_of(row, "applied"),
 	    .cluster = text_of(row, "cluster"),
 	    .state = state_of(row),
+	    .level_max = number_of(row, "level_max"),
 	    .reachable = said_of(row, "reachable"),
 	    .heard = said_has(row, "heard_ms_ago", JSON_INTEGER),
 	    .shunned = said_of(row, "shunned"),
@@ -139,6 +141,7 @@ static struct node_status values_of(const json_t *o)
 	    .last_index = number_of(o, "last_index"),
 	    .clock_ms = number_of(o, "clock_ms"),
 	    .level = number_of(o, "level"),
+	    .knows_levels = value_of(o, "level", JSON_INTEGER) != NULL,
 	    .cluster = text_of(o, "cluster"),
 	    .quorum = said_of(o, "quorum"),
 	    .issuing = {why != NULL && why[0] == '\0',

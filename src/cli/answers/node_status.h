@@ -27,9 +27,11 @@ enum member_state {
 
 /* A member, as the node that answered sees it. */
 struct member_status {
+	const json_t *json; /* only to print it */
 	uint64_t id, applied;
 	const char *cluster;
 	enum member_state state;
+	uint64_t level_max; /* the highest feature level that it supports */
 	struct yes_no reachable;
 	struct yes_no heard; /* at any time since that node started */
 	struct yes_no shunned, suspended, witness;
@@ -79,7 +81,8 @@ struct changed_cluster {
 struct node_status {
 	json_t *json; /* only to print it, or to merge it with others */
 	uint64_t id, leader, applied, last_index, clock_ms;
-	uint64_t level; /* 0: it runs 1.0, or has no state yet */
+	uint64_t level;    /* 0: it runs 1.0, or has no state yet */
+	bool knows_levels; /* a node of 1.0 does not */
 	const char *cluster;
 	struct yes_no quorum, issuing;
 	uint64_t head_index, head_time_ms;

@@ -1,6 +1,4 @@
 /* upgrade.c -- quorate upgrade: the feature level, and who blocks the next. */
-#include <string.h>
-
 #include "cli/change/change.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -20,120 +18,86 @@ static const struct column columns[] = {
 
 /* ---- What the nodes know ---- */
 
-static bool knows_levels(const json_t *status)
-{
-	return json_is_integer(json_object_get(status, "level"));
-}
-
-/* A 1.0 node knows its own version only: copy it into the list of members. */
-static void note_own_version(json_t *members, const json_t *status)
-{
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(members, i, row)
-	{
-		if (output_number(row, "id") != output_number(status, "id"))
-			continue;
-		json_object_set_new(
-		    row, "version", json_string(CA_VERSION_SILENT));
-		json_object_set_new(
-		    row, "level_max", json_integer(CA_LEVEL_1_0));
-	}
-}
+struct report {
+	const struct node_status *status; /* the session's */
+	uint32_t level, next; /* next 0: this command knows no higher one */
+	/* The nodes that have answered as 1.0 does, if no upgraded one has.
+	 * Such a node knows only its own version. */
+	uint64_t of_1_0[SESSION_SERVERS_MAX];
+	size_t of_1_0_n;
+	size_t blocking;
+	bool command_is_old; /* a member supports a level that it does not */
+};
 
 /* The status of an upgraded node if one answers, because only that has every
- * member's version.  *out is the session's. */
-static enum code ask(struct session *s, json_t **out, struct err *e)
+ * member's version. */
+static enum code ask(struct report *r, struct session *s, struct err *e)
 {
-	enum code rc = session_get(s, STATUS_PATH, out, e);
+	enum code rc = session_status(s, &r->status, e);
 
-	for (size_t i = 0;
-	     rc == E_OK && !knows_levels(*out) && i < client_servers(s->client);
+	for (size_t i = 0; rc == E_OK && !r->status->knows_levels &&
+			   i < client_servers(s->client);
 	     i++) {
-		json_t *o;
+		struct node_status *st;
 
-		if (client_get_json_at(s->client, i, STATUS_PATH, &o, NULL) !=
-			E_OK ||
-		    (rc = session_keep(s, o, e)) != E_OK)
+		if (node_status_get(&st, s->client, i, NULL) != E_OK)
 			continue;
-		if (knows_levels(o))
-			*out = o;
-		else
-			note_own_version(json_object_get(*out, "members"), o);
+		session_keep_status(s, st);
+		if (st->knows_levels) {
+			r->status = st;
+			r->of_1_0_n = 0;
+		} else {
+			r->of_1_0[r->of_1_0_n++] = st->id;
+		}
 	}
 	return rc;
 }
 
-/* Why that member keeps the trust domain from that level; NULL: it does not. */
-static const char *blocks_why(const json_t *member, uint32_t level)
+static bool runs_1_0(const struct report *r, const struct member_status *m)
 {
-	uint64_t max = output_number(member, "level_max");
+	for (size_t i = 0; i < r->of_1_0_n; i++)
+		if (r->of_1_0[i] == m->id)
+			return true;
+	return false;
+}
 
-	if (!json_is_true(json_object_get(member, "reachable")))
+/* Why that member keeps the trust domain from the next level; NULL: it does
+ * not. */
+static const char *blocks_why(
+    const struct report *r, const struct member_status *m)
+{
+	uint64_t max = runs_1_0(r, m) ? CA_LEVEL_1_0 : m->level_max;
+
+	if (r->next == 0 || m->state == MEMBER_REMOVED)
+		return NULL;
+	if (!m->reachable.yes)
 		return "is not reachable; start it, or remove it with `quorate "
 		       "member remove`";
 	if (max == 0)
 		return "has not reported its version to the node that was "
 		       "asked; "
 		       "retry, or ask an upgraded node with --server";
-	return max < level ? "runs an older version; upgrade it" : NULL;
+	return max < r->next ? "runs an older version; upgrade it" : NULL;
 }
-
-static json_t *copied(const json_t *member, const char *field)
-{
-	json_t *v = json_object_get(member, field);
-
-	return v == NULL ? json_null() : json_incref(v);
-}
-
-/* next: the level in question; 0: there is none. */
-static json_t *member_row(const json_t *member, uint32_t next)
-{
-	const char *why = next == 0 ? NULL : blocks_why(member, next);
-
-	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:s?}", "id",
-	    copied(member, "id"), "cluster", copied(member, "cluster"), "state",
-	    copied(member, "state"), "reachable", copied(member, "reachable"),
-	    "version", copied(member, "version"), "level_max",
-	    copied(member, "level_max"), "blocks", why != NULL, "why", why);
-}
-
-struct report {
-	uint32_t level, next; /* next 0: this command knows no higher one */
-	json_t *members;      /* the session's */
-	size_t blocking;
-	bool command_is_old; /* a member supports a level that it does not */
-};
 
 /* target: the level to report on, unless it is active already. */
 static enum code report_make(
     struct report *r, struct session *s, uint32_t target, struct err *e)
 {
-	json_t *status, *member;
-	size_t i;
-	enum code rc = ask(s, &status, e);
+	enum code rc;
 
 	*r = (struct report){0};
-	if (rc != E_OK ||
-	    (rc = session_keep(s, r->members = json_array(), e)) != E_OK)
+	if ((rc = ask(r, s, e)) != E_OK)
 		return rc;
-	r->level = knows_levels(status)
-		       ? (uint32_t)output_number(status, "level")
-		       : CA_LEVEL_1_0;
+	r->level =
+	    r->status->knows_levels ? (uint32_t)r->status->level : CA_LEVEL_1_0;
 	r->next = r->level < target ? target : 0;
-	json_array_foreach(json_object_get(status, "members"), i, member)
-	{
-		json_t *row;
+	for (size_t i = 0; i < r->status->members_n; i++) {
+		const struct member_status *m = &r->status->members[i];
 
-		if (strcmp(output_string(member, "state"), "removed") == 0)
-			continue;
-		row = member_row(member, r->next);
-		r->blocking += json_is_true(json_object_get(row, "blocks"));
+		r->blocking += blocks_why(r, m) != NULL;
 		r->command_is_old |=
-		    output_number(member, "level_max") > ca_level_max();
-		if (json_array_append_new(r->members, row) != 0)
-			return err_nomem(e);
+		    m->state != MEMBER_REMOVED && m->level_max > ca_level_max();
 	}
 	return E_OK;
 }
@@ -142,22 +106,55 @@ static enum code report_make(
 static void tell_blocking(
     struct buf *out, const struct report *r, const char *between)
 {
-	const json_t *row;
-	size_t i, told = 0;
+	size_t told = 0;
 
-	json_array_foreach(r->members, i, row)
-	{
-		if (json_is_true(json_object_get(row, "blocks")))
+	for (size_t i = 0; i < r->status->members_n; i++) {
+		const struct member_status *m = &r->status->members[i];
+		const char *why = blocks_why(r, m);
+
+		if (why != NULL)
 			buf_printf(out, "%snode %llu (%.63s) %s",
 			    told++ > 0 ? between : "",
-			    (unsigned long long)output_number(row, "id"),
-			    output_string(row, "cluster"),
-			    output_string(row, "why"));
+			    (unsigned long long)m->id, m->cluster, why);
 	}
 	buf_add_u8(out, 0);
 }
 
 /* ---- status ---- */
+
+static json_t *copied(const struct member_status *m, const char *field)
+{
+	json_t *v = json_object_get(m->json, field);
+
+	return v == NULL ? json_null() : json_incref(v);
+}
+
+static json_t *member_row(const struct report *r, const struct member_status *m)
+{
+	const char *why = blocks_why(r, m);
+	bool old = runs_1_0(r, m);
+
+	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:s?}", "id",
+	    copied(m, "id"), "cluster", copied(m, "cluster"), "state",
+	    copied(m, "state"), "reachable", copied(m, "reachable"), "version",
+	    old ? json_string(CA_VERSION_SILENT) : copied(m, "version"),
+	    "level_max",
+	    old ? json_integer(CA_LEVEL_1_0) : copied(m, "level_max"), "blocks",
+	    why != NULL, "why", why);
+}
+
+static enum code add_members(
+    json_t *rows, const struct report *r, struct err *e)
+{
+	for (size_t i = 0; i < r->status->members_n; i++) {
+		const struct member_status *m = &r->status->members[i];
+
+		if (m->state != MEMBER_REMOVED &&
+		    json_array_append_new(rows, member_row(r, m)) != 0)
+			return err_nomem(e);
+	}
+	return E_OK;
+}
 
 static enum code print_next(FILE *f, const struct report *r, struct err *e)
 {
@@ -197,20 +194,23 @@ static enum code print_next(FILE *f, const struct report *r, struct err *e)
 
 static enum code run_status(struct cli_args *a, struct err *e)
 {
+	json_auto_t *members = json_array();
 	struct session *s;
 	struct report r;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = report_make(&r, s, ca_level_max(), e)) != E_OK)
+	if (rc != E_OK ||
+	    (rc = report_make(&r, s, ca_level_max(), e)) != E_OK ||
+	    (rc = add_members(members, &r, e)) != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I, s:o, s:b, s:O}", "level",
 		    (json_int_t)r.level, "next_level",
 		    r.next == 0 ? json_null() : json_integer(r.next),
 		    "can_finalize", r.next != 0 && r.blocking == 0, "members",
-		    r.members);
+		    members);
 	fprintf(a->out, "Feature level %u is active.\n\n", r.level);
-	output_table(a->out, r.members, columns);
+	output_table(a->out, members, columns);
 	fputc('\n', a->out);
 	return print_next(a->out, &r, e);
 }

@@ -9,6 +9,8 @@
 #define UPGRADED "\"reachable\":true,\"version\":\"1.4.0\",\"level_max\":10"
 #define OF_1_1 "\"reachable\":true,\"version\":\"1.1.0\",\"level_max\":7"
 #define STATUS(members) "{\"id\":1,\"level\":6,\"members\":[" members "]}"
+#define STATUS_1_0(members) "{\"id\":1,\"members\":[" members "]}"
+#define SILENT(id, cluster) MEMBER(id, cluster, "voter", "\"reachable\":true")
 #define EAST MEMBER(1, "east", "voter", UPGRADED)
 
 static struct fake_route routes[] = {
@@ -79,6 +81,9 @@ TEST(finalize_posts_nothing_while_a_member_blocks)
 		"node 2 (west) is not reachable"},
 	    {STATUS(EAST "," MEMBER(2, "west", "voter", "\"reachable\":true")),
 		"node 2 (west) has not reported its version"},
+	    {STATUS_1_0(SILENT(1, "east") "," SILENT(2, "west")),
+		"node 1 (east) runs an older version; upgrade it, and node 2 "
+		"(west) has not reported its version"},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

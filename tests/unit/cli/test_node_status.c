@@ -61,6 +61,14 @@ TEST(an_empty_status_says_neither_yes_nor_no)
 	assert_string_equal(st->cluster, "");
 }
 
+TEST(a_node_without_state_knows_levels_and_one_of_1_0_does_not)
+{
+	assert_int_equal(take(json_pack("{s:i}", "level", 0)), E_OK);
+	assert_true(st->knows_levels);
+	assert_int_equal(take(json_object()), E_OK);
+	assert_false(st->knows_levels);
+}
+
 TEST(nothing_is_said_of_a_member_that_is_not_listed)
 {
 	assert_int_equal(take(json_loads(WHOLE, 0, NULL)), E_OK);
