@@ -43,6 +43,8 @@ static void read_member(void *out, const json_t *row)
 	    .may_issue_until = text_of(row, "may_issue_until"),
 	    .complete_until = text_of(row, "complete_until"),
 	    .last_expiry = text_of(row, "last_expiry"),
+	    .restored = said_of(row, "restored"),
+	    .has_restorable = value_of(row, "restorable", JSON_STRING) != NULL,
 	    .restorable = restorable_of(json_text(row, "restorable")),
 	    .key_copy = json_object_get(row, "key_copy"),
 	};
@@ -146,16 +148,21 @@ static struct node_status values_of(const json_t *o)
 	    .quorum = said_of(o, "quorum"),
 	    .issuing = {why != NULL && why[0] == '\0',
 		why != NULL && why[0] != '\0'},
+	    .issuing_why = text_of(o, "issuing_why"),
+	    .commit = number_of(o, "commit"),
+	    .head_tree_size = number_of(head, "tree_size"),
 	    .head_index = number_of(head, "index"),
 	    .head_time_ms = number_of(head, "time_ms"),
 	    .has_journal = json_is_object(offline),
 	    .offline = said_has(offline, "since", JSON_STRING),
 	    .window_s = number_of(offline, "window_s"),
 	    .journaled = number_of(offline, "journaled"),
+	    .journal_bytes = number_of(offline, "journal_bytes"),
 	    .suspended_published = said_of(o, "suspended_published"),
 	    .lacks_key_types = {json_array_size(lacks) > 0,
 		json_is_array(lacks) && json_array_size(lacks) == 0},
 	    .has_backup = said_has(o, "last_backup", JSON_STRING),
+	    .last_backup = text_of(o, "last_backup"),
 	    .backup_outdated = said_of(o, "last_backup_outdated"),
 	    .untrusted_before = text_of(o, "untrusted_before"),
 	    .lacks_root_before = text_of(o, "lacks_root_before"),
@@ -201,8 +208,11 @@ enum code node_status_read(struct node_status **out, json_t *o, struct err *e)
 	    sizeof(*st->removed_running), read_removed, &st->removed_running_n);
 	st->changed = read_rows(o, "changed_clusters", sizeof(*st->changed),
 	    read_changed, &st->changed_n);
+	st->not_asked = read_rows(o, "not_asked", sizeof(*st->not_asked),
+	    read_member, &st->not_asked_n);
 	if (st->members == NULL || st->crls == NULL || st->suspended == NULL ||
-	    st->removed_running == NULL || st->changed == NULL) {
+	    st->removed_running == NULL || st->changed == NULL ||
+	    st->not_asked == NULL) {
 		node_status_free(st);
 		return err_nomem(e);
 	}
@@ -220,6 +230,7 @@ void node_status_free(struct node_status *st)
 	free(st->suspended);
 	free(st->removed_running);
 	free(st->changed);
+	free(st->not_asked);
 	free(st);
 }
 

@@ -40,6 +40,8 @@ struct member_status {
 	const char *may_issue_until;
 	const char *complete_until; /* the log has all that it issued so far */
 	const char *last_expiry;    /* of what a removed one may have issued */
+	struct yes_no restored;     /* a removed one has an heir */
+	bool has_restorable; /* a removed one has not, nor one before 1.3 */
 	enum restorable restorable;
 	const json_t *key_copy; /* for json_key_source_take() */
 };
@@ -85,15 +87,17 @@ struct node_status {
 	bool knows_levels; /* a node of 1.0 does not */
 	const char *cluster;
 	struct yes_no quorum, issuing;
-	uint64_t head_index, head_time_ms;
+	const char *issuing_why; /* why it does not */
+	uint64_t commit, head_index, head_tree_size, head_time_ms;
 
 	bool has_journal; /* a node of 1.0 has none */
 	struct yes_no offline;
-	uint64_t window_s, journaled;
+	uint64_t window_s, journaled, journal_bytes;
 
 	struct yes_no suspended_published;
 	struct yes_no lacks_key_types;
 	struct yes_no has_backup, backup_outdated;
+	const char *last_backup;
 	const char *untrusted_before, *lacks_root_before;
 	uint64_t rotation_due_ms;     /* of a root rotation's next step; or 0 */
 	const char *crl_notices;      /* base64 */
@@ -106,6 +110,10 @@ struct node_status {
 	struct removed_status *removed_running;
 	struct changed_cluster *changed;
 	size_t members_n, crls_n, suspended_n, removed_running_n, changed_n;
+
+	/* Only others_add() lists these. */
+	struct member_status *not_asked;
+	size_t not_asked_n;
 
 	struct node_status *next; /* for an owner of several */
 };

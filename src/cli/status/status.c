@@ -67,18 +67,21 @@ static void add_unknown(json_t *o, const char *what, struct err *why)
 	    json_object_get(o, "alarms"), json_span(span_str(why->text)));
 }
 
-/* Adds to one node's status what the others and the log know, and judges it. */
-static enum code judge(struct session *s, json_t *o, struct err *e)
+/* Adds to one node's status what the others and the log know, and judges it.
+ * Free *out also after an error. */
+static enum code judge(
+    struct session *s, json_t *o, struct node_status **out, struct err *e)
 {
 	struct err why = {0};
 	json_t *stranded = NULL;
-	CLEANUP(node_status_freep) struct node_status *st = NULL;
+	const struct node_status *st;
 	enum code rc = others_add(s, o, STATUS_PATH, e);
 
-	if (rc != E_OK || (rc = node_status_read(&st, o, e)) != E_OK)
-		return rc;
 	if (!s->listed) /* the operator has chosen whom to ask */
 		json_object_del(o, "not_asked");
+	if (rc != E_OK || (rc = node_status_read(out, o, e)) != E_OK)
+		return rc;
+	st = *out;
 	if (!st->quorum.yes)
 		s->local = st; /* its own log is all that the node knows */
 	if (stranded_find(s, st, &stranded, &why) == E_OK) {
@@ -114,12 +117,12 @@ struct seen {
 	uint64_t at_ms, commit, leaves;
 };
 
-static void print_rates(FILE *f, const json_t *o, struct seen *last)
+static void print_rates(
+    FILE *f, const struct node_status *st, struct seen *last)
 {
-	const json_t *head = json_object_get(o, "head");
 	struct seen now = {.at_ms = clock_mono_ms(),
-	    .commit = output_number(o, "commit"),
-	    .leaves = output_number(head, "tree_size")};
+	    .commit = st->commit,
+	    .leaves = st->head_tree_size};
 	double s = (double)(now.at_ms - last->at_ms) / 1000;
 
 	if (last->at_ms != 0 && s > 0 && now.commit >= last->commit &&
@@ -137,6 +140,7 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 	bool all = cli_flag(a, "--all") || cli_flag(a, "--verbose") ||
 		   !terminal_is(a->out);
 	json_auto_t *o = NULL, *judged = NULL;
+	CLEANUP(node_status_freep) struct node_status *st = NULL;
 	enum code rc = current_get(s, STATUS_PATH, &answer, e);
 
 	if (rc == E_OK)
@@ -151,16 +155,16 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 	if (rc == E_OK) {
 		add_own_end(o, s);
 		judged = json_deep_copy(o);
-		rc = judged != NULL ? judge(s, judged, e) : err_nomem(e);
+		rc = judged != NULL ? judge(s, judged, &st, e) : err_nomem(e);
 	}
 	if (clear)
 		fprintf(a->out, "\033[H\033[2J");
 	if (rc == E_OK && a->form == FORM_JSON)
 		rc = print_json(a, o, judged, e);
 	else if (rc == E_OK && last != NULL && all)
-		print_rates(a->out, o, last);
+		print_rates(a->out, st, last);
 	if (rc == E_OK && a->form != FORM_JSON)
-		status_print(a->out, judged, all);
+		status_print(a->out, st, all);
 	return rc;
 }
 

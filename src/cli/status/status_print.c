@@ -118,13 +118,12 @@ static const struct column clients[] = {
     {NULL, NULL, 0},
 };
 
-static size_t count_voters(const json_t *list)
+static size_t count_voters(const struct node_status *st)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < json_array_size(list); i++)
-		n += strcmp(output_string(json_array_get(list, i), "state"),
-			 "voter") == 0;
+	for (size_t i = 0; i < st->members_n; i++)
+		n += st->members[i].state == MEMBER_VOTER;
 	return n;
 }
 
@@ -148,12 +147,12 @@ static void print_ends(FILE *f, json_t *rows)
 	output_table(f, rows, ends);
 }
 
-static void print_offline(FILE *f, const json_t *o)
+static void print_offline(FILE *f, const struct node_status *st)
 {
+	const json_t *o = json_object_get(st->json, "offline");
 	const json_t *open = json_object_get(o, "open_intervals");
 
-	if (output_string(o, "since")[0] != '\0' ||
-	    output_number(o, "journal_bytes") > 0) {
+	if (st->offline.yes || st->journal_bytes > 0) {
 		(void)fputc('\n', f);
 		output_fields(f, o, offline);
 	}
@@ -163,10 +162,9 @@ static void print_offline(FILE *f, const json_t *o)
 	}
 }
 
-static void advise_two_voters(FILE *f, const json_t *o)
+static void advise_two_voters(FILE *f, const struct node_status *st)
 {
-	if (count_voters(json_object_get(o, "members")) != 2 ||
-	    output_number(json_object_get(o, "offline"), "window_s") != 0)
+	if (count_voters(st) != 2 || st->window_s != 0)
 		return;
 	(void)fputs("\nThere are only two voters: the loss of either stops "
 		    "issuance. Add a witness\n"
@@ -175,7 +173,7 @@ static void advise_two_voters(FILE *f, const json_t *o)
 		    "or let nodes issue without a quorum: quorate policy set "
 		    "--offline-window 72h\n",
 	    f);
-	if (output_number(o, "level") < CA_LEVEL_1_1)
+	if (st->level < CA_LEVEL_1_1)
 		(void)fputs("That needs feature level 7; see quorate upgrade "
 			    "status.\n",
 		    f);
@@ -256,16 +254,17 @@ static void print_replaced(FILE *f, const json_t *rows)
 	    n, n == 1 ? "" : "s", n == 1 ? "s" : "");
 }
 
-static void print_root_removed(FILE *f, const json_t *o)
+static void print_root_removed(FILE *f, const struct node_status *st)
 {
-	if (output_string(o, "untrusted_before")[0] != '\0')
+	if (st->untrusted_before[0] != '\0')
 		(void)fprintf(f,
 		    "\nThe previous root was removed early, and proxies that "
 		    "have not renewed since then still trust it. %sSee "
 		    "docs/how-to/rotate-root.md#if-the-root-key-is-"
 		    "compromised.\n",
-		    health_has_corporate_anchor(o) ? ROTATION_SAME_ANCHOR " "
-						   : "");
+		    health_has_corporate_anchor(st->json) ? ROTATION_SAME_ANCHOR
+			" "
+							  : "");
 }
 
 static void print_pods(FILE *f, const json_t *rows, bool all)
@@ -311,14 +310,13 @@ static void print_unrenewed(FILE *f, const json_t *o)
 	output_table(f, rows, columns);
 }
 
-static void print_not_asked(FILE *f, const json_t *rows)
+static void print_not_asked(FILE *f, const struct node_status *st)
 {
-	for (size_t i = 0; i < json_array_size(rows); i++) {
-		const json_t *m = json_array_get(rows, i);
+	for (size_t i = 0; i < st->not_asked_n; i++) {
+		const struct member_status *m = &st->not_asked[i];
 
-		(void)fprintf(f, "Node %llu (",
-		    (unsigned long long)output_number(m, "id"));
-		output_text(f, output_string(m, "cluster"));
+		(void)fprintf(f, "Node %llu (", (unsigned long long)m->id);
+		output_text(f, m->cluster);
 		(void)fputs(") did not answer this command, so its own alarms "
 			    "are not known.\n",
 		    f);
@@ -344,57 +342,54 @@ static void print_clients(FILE *f, const json_t *rows)
 	print_table(f, rows, clients);
 }
 
-static void print_all(FILE *f, const json_t *o)
+static void print_all(FILE *f, const struct node_status *st)
 {
-	const char *why = output_string(o, "issuing_why");
+	const json_t *o = st->json;
 
 	(void)fputc('\n', f);
 	output_fields(f, o, summary);
-	if (why[0] != '\0')
-		print_sentence(f, "not issuing here: ", why);
+	if (st->issuing.no)
+		print_sentence(f, "not issuing here: ", st->issuing_why);
 	print_table(f, json_object_get(o, "members"), members);
-	print_offline(f, json_object_get(o, "offline"));
+	print_offline(f, st);
 	print_table(f, json_object_get(o, "crls"), crls);
 	print_table(f, json_object_get(o, "hierarchy"), hierarchy);
 	print_ends(f, json_object_get(o, "ends"));
 	print_clients(f, json_object_get(o, "clients"));
 }
 
-static void print_brief(FILE *f, const json_t *o)
+static void print_brief(FILE *f, const struct node_status *st)
 {
+	const json_t *rows = json_object_get(st->json, "members");
 	json_auto_t *current = json_array();
-	json_t *m;
 	char backup[MINUTE_SIZE];
-	size_t i;
 
-	json_array_foreach(json_object_get(o, "members"), i, m)
-	{
-		if (strcmp(output_string(m, "state"), "removed") != 0)
-			(void)json_array_append(current, m);
-	}
+	for (size_t i = 0; i < st->members_n; i++)
+		if (st->members[i].state != MEMBER_REMOVED)
+			(void)json_array_append(
+			    current, json_array_get(rows, i));
 	print_table(f, current, brief_members);
-	(void)minute_text(backup, output_string(o, "last_backup"));
+	(void)minute_text(backup, st->last_backup);
 	(void)fprintf(f, "\nLast backup: %s. For more, add --all.\n",
 	    backup[0] != '\0' ? backup
-	    : json_is_true(json_object_get(o, "quorum"))
-		? "none"
-		: "none that this node knows of");
+	    : st->quorum.yes  ? "none"
+			      : "none that this node knows of");
 }
 
-void status_print(FILE *f, json_t *o, bool all)
+void status_print(FILE *f, const struct node_status *st, bool all)
 {
+	const json_t *o = st->json, *cut_off = json_object_get(o, "cut_off");
+
 	print_verdict(f, json_object_get(o, "health"));
-	print_not_asked(f, json_object_get(o, "not_asked"));
-	print_pods(
-	    f, json_object_get(json_object_get(o, "cut_off"), "pods"), all);
-	print_replaced(f, json_object_get(json_object_get(o, "cut_off"),
-			      "probably_replaced"));
-	print_root_removed(f, o);
+	print_not_asked(f, st);
+	print_pods(f, json_object_get(cut_off, "pods"), all);
+	print_replaced(f, json_object_get(cut_off, "probably_replaced"));
+	print_root_removed(f, st);
 	print_unrenewed(f, o);
 	print_alarms(f, o, all);
 	print_held(f, o);
-	(all ? print_all : print_brief)(f, o);
-	status_restore_print(f, o, all);
+	(all ? print_all : print_brief)(f, st);
+	status_restore_print(f, st, all);
 	print_warnings(f, json_object_get(o, "warnings"));
-	advise_two_voters(f, o);
+	advise_two_voters(f, st);
 }

@@ -3,12 +3,13 @@
 #ifndef QUORATE_CLI_STATUS_PRINT_H
 #define QUORATE_CLI_STATUS_PRINT_H
 
-#include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
-/* o: a status with `health`; it gets some more members.  Unless `all`, the only
- * table is that of the nodes. */
-void status_print(FILE *f, json_t *o, bool all);
+#include "cli/answers/node_status.h"
+
+/* st->json has `health`, and what the command has found out about workloads.
+ * The tables come from there, and it gets some more members.  Unless `all`, the
+ * only table is that of the nodes. */
+void status_print(FILE *f, const struct node_status *st, bool all);
 
 #endif

@@ -1,44 +1,32 @@
 #include "cli/status/status_restore.h"
 
-#include <string.h>
-
 #include "ca/model/restorable.h"
 #include "cli/certs/stranded.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
-static void print_node(FILE *f, const char *before, const json_t *m)
+static void print_node(
+    FILE *f, const char *before, const struct member_status *m)
 {
-	(void)fprintf(
-	    f, "%s %llu (", before, (unsigned long long)output_number(m, "id"));
-	output_text(f, output_string(m, "cluster"));
+	(void)fprintf(f, "%s %llu (", before, (unsigned long long)m->id);
+	output_text(f, m->cluster);
 	(void)fputc(')', f);
-}
-
-static bool is_member(const json_t *m)
-{
-	return json_is_string(json_object_get(m, "restorable"));
-}
-
-static enum restorable judged(const json_t *m)
-{
-	return restorable_of(json_text(m, "restorable"));
 }
 
 /* ---- Beforehand ---- */
 
-static void print_member(FILE *f, const json_t *m)
+static void print_member(FILE *f, const struct member_status *m)
 {
-	bool runs = json_is_true(json_object_get(m, "reachable"));
+	bool runs = m->reachable.yes;
 
-	if (judged(m) == RESTORABLE_SUSPENDED)
+	if (m->restorable == RESTORABLE_SUSPENDED)
 		return; /* the verdict has said what to do with it */
-	if (judged(m) != RESTORABLE_YES) {
+	if (m->restorable != RESTORABLE_YES) {
 		print_node(f, "Node", m);
 		(void)fprintf(f, " cannot be restored, because %s.%s%s\n",
-		    restorable_cause(judged(m)), runs ? " " : "",
-		    runs ? restorable_fix(judged(m)) : "");
-	} else if (!runs && strcmp(output_string(m, "state"), "voter") == 0) {
+		    restorable_cause(m->restorable), runs ? " " : "",
+		    runs ? restorable_fix(m->restorable) : "");
+	} else if (!runs && m->state == MEMBER_VOTER) {
 		print_node(f, "If node", m);
 		(void)fputs(" has lost its volume, restore it: see "
 			    "docs/runbooks/lost-volume.md.\n",
@@ -46,19 +34,18 @@ static void print_member(FILE *f, const json_t *m)
 	}
 }
 
-static void print_members(FILE *f, const json_t *status)
+static void print_members(FILE *f, const struct node_status *st)
 {
-	const json_t *members = json_object_get(status, "members"), *m;
-	size_t i, n = 0, yes = 0, off = 0;
+	size_t n = 0, yes = 0, off = 0;
 
-	json_array_foreach(members, i, m)
-	{
-		n += is_member(m);
-		yes += is_member(m) && judged(m) == RESTORABLE_YES;
-		off += is_member(m) && judged(m) == RESTORABLE_OFF;
+	for (size_t i = 0; i < st->members_n; i++) {
+		const struct member_status *m = &st->members[i];
+
+		n += m->has_restorable;
+		yes += m->has_restorable && m->restorable == RESTORABLE_YES;
+		off += m->has_restorable && m->restorable == RESTORABLE_OFF;
 	}
-	if (n < 2 || output_number(status, "level") < CA_LEVEL_1_3 ||
-	    (off == n && !json_is_true(json_object_get(status, "quorum"))))
+	if (n < 2 || st->level < CA_LEVEL_1_3 || (off == n && !st->quorum.yes))
 		return;
 	(void)fputc('\n', f);
 	if (off == n) {
@@ -70,24 +57,22 @@ static void print_members(FILE *f, const json_t *status)
 	if (yes == n)
 		(void)fputs(
 		    "Every node can be restored if it loses its volume.\n", f);
-	json_array_foreach(members, i, m)
-	{
-		if (is_member(m))
-			print_member(f, m);
-	}
+	for (size_t i = 0; i < st->members_n; i++)
+		if (st->members[i].has_restorable)
+			print_member(f, &st->members[i]);
 }
 
 /* ---- Afterwards ---- */
 
-static void print_removed(FILE *f, const json_t *m)
+static void print_removed(FILE *f, const struct member_status *m)
 {
 	char until[MINUTE_SIZE];
 
-	if (minute_text(until, output_string(m, "last_expiry"))[0] == '\0')
+	if (minute_text(until, m->last_expiry)[0] == '\0')
 		return;
 	print_node(f, "\nNode", m);
 	(void)fprintf(f,
-	    json_is_true(json_object_get(m, "restored"))
+	    m->restored.yes
 		? " was restored. If it issued offline before it lost its "
 		  "volume, "
 		  "no CRL can list those certificates. They expire by %s.\n"
@@ -111,15 +96,10 @@ static void print_pods(FILE *f, const json_t *pods, bool all)
 		stranded_print(f, pods);
 }
 
-void status_restore_print(FILE *f, const json_t *status, bool all)
+void status_restore_print(FILE *f, const struct node_status *st, bool all)
 {
-	const json_t *m;
-	size_t i;
-
-	print_members(f, status);
-	json_array_foreach(json_object_get(status, "members"), i, m)
-	{
-		print_removed(f, m);
-	}
-	print_pods(f, json_object_get(status, "unrevocable"), all);
+	print_members(f, st);
+	for (size_t i = 0; i < st->members_n; i++)
+		print_removed(f, &st->members[i]);
+	print_pods(f, json_object_get(st->json, "unrevocable"), all);
 }

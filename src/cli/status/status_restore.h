@@ -3,12 +3,11 @@
 #ifndef QUORATE_CLI_CMD_STATUS_RESTORE_H
 #define QUORATE_CLI_CMD_STATUS_RESTORE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
-#include <jansson.h>
+#include "cli/answers/node_status.h"
 
 /* all: also list the pods of `unrevocable`. */
-void status_restore_print(FILE *f, const json_t *status, bool all);
+void status_restore_print(FILE *f, const struct node_status *st, bool all);
 
 #endif

@@ -25,6 +25,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	HOLDS(!st->issuing.yes || !st->issuing.no);
 	for (size_t i = 0; i < st->members_n; i++)
 		check_member(st, &st->members[i]);
+	HOLDS(st->issuing_why != NULL && st->last_backup != NULL);
+	for (size_t i = 0; i < st->not_asked_n; i++)
+		HOLDS(st->not_asked[i].cluster != NULL);
 	for (size_t i = 0; i < st->crls_n; i++)
 		HOLDS(node_status_crl(st, st->crls[i].key_id) != NULL);
 	for (size_t i = 0; i < st->suspended_n; i++)

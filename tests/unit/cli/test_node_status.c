@@ -69,6 +69,17 @@ TEST(a_node_without_state_knows_levels_and_one_of_1_0_does_not)
 	assert_false(st->knows_levels);
 }
 
+TEST(a_member_without_a_word_on_restoring_is_told_from_one_that_is_off)
+{
+	assert_int_equal(
+	    take(json_pack("{s:[{s:s}, {s:n}]}", "members", "restorable",
+		restorable_word(RESTORABLE_OFF), "restorable")),
+	    E_OK);
+	assert_true(st->members[0].has_restorable);
+	assert_false(st->members[1].has_restorable);
+	assert_true(is_unknown(st->members[1].restored));
+}
+
 TEST(nothing_is_said_of_a_member_that_is_not_listed)
 {
 	assert_int_equal(take(json_loads(WHOLE, 0, NULL)), E_OK);

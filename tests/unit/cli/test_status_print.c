@@ -11,12 +11,15 @@ static char *printed(const char *ztunnel)
 {
 	json_t *o = json_pack("{s:{s:[{s:s, s:s}]}}", "cut_off", "pods", "pod",
 	    "cart-1", "ztunnel", ztunnel);
+	struct node_status *st;
 	char *text = NULL;
 	size_t size;
 	FILE *f = open_memstream(&text, &size);
 
 	assert_non_null(f);
-	status_print(f, o, false);
+	assert_int_equal(node_status_read(&st, o, NULL), E_OK);
+	status_print(f, st, false);
+	node_status_free(st);
 	assert_int_equal(fclose(f), 0);
 	json_decref(o);
 	return text;
