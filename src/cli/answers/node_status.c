@@ -5,31 +5,11 @@
 
 #include "base/released_text.h"
 #include "base/values.h"
+#include "cli/answers/reading.h"
 #include "json/json.h"
 
 /* The released value of `what` in that row of `ends`. */
 #define ROTATION_END "wait in the root's rotation"
-
-/* ---- Values ---- */
-
-static const char *text_of(const json_t *o, const char *name)
-{
-	const char *text = json_string_value(json_object_get(o, name));
-
-	return text != NULL ? text : "";
-}
-
-static bool has_word(const json_t *o, const char *name, const char *word)
-{
-	return strcmp(text_of(o, name), word) == 0;
-}
-
-static uint64_t number_of(const json_t *o, const char *name)
-{
-	json_int_t n = json_integer_value(json_object_get(o, name));
-
-	return n > 0 ? (uint64_t)n : 0;
-}
 
 /* ---- Rows ---- */
 
@@ -44,10 +24,12 @@ static enum member_state state_of(const json_t *row)
 static void read_member(void *out, const json_t *row)
 {
 	*(struct member_status *)out = (struct member_status){
+	    .json = row,
 	    .id = number_of(row, "id"),
 	    .applied = number_of(row, "applied"),
 	    .cluster = text_of(row, "cluster"),
 	    .state = state_of(row),
+	    .level_max = number_of(row, "level_max"),
 	    .reachable = said_of(row, "reachable"),
 	    .heard = said_has(row, "heard_ms_ago", JSON_INTEGER),
 	    .shunned = said_of(row, "shunned"),
@@ -61,6 +43,8 @@ static void read_member(void *out, const json_t *row)
 	    .may_issue_until = text_of(row, "may_issue_until"),
 	    .complete_until = text_of(row, "complete_until"),
 	    .last_expiry = text_of(row, "last_expiry"),
+	    .restored = said_of(row, "restored"),
+	    .has_restorable = value_of(row, "restorable", JSON_STRING) != NULL,
 	    .restorable = restorable_of(json_text(row, "restorable")),
 	    .key_copy = json_object_get(row, "key_copy"),
 	};
@@ -119,19 +103,6 @@ static void read_changed(void *out, const json_t *row)
 	}
 }
 
-/* NULL: out of memory. */
-static void *read_rows(const json_t *o, const char *name, size_t size,
-    void (*read)(void *out, const json_t *row), size_t *n)
-{
-	const json_t *list = json_object_get(o, name);
-	char *rows = calloc(json_array_size(list) + 1, size);
-
-	*n = rows != NULL ? json_array_size(list) : 0;
-	for (size_t i = 0; i < *n; i++)
-		read(rows + i * size, json_array_get(list, i));
-	return rows;
-}
-
 /* ---- The whole ---- */
 
 static void read_summaries(struct node_status *st, const json_t *o)
@@ -172,20 +143,26 @@ static struct node_status values_of(const json_t *o)
 	    .last_index = number_of(o, "last_index"),
 	    .clock_ms = number_of(o, "clock_ms"),
 	    .level = number_of(o, "level"),
+	    .knows_levels = value_of(o, "level", JSON_INTEGER) != NULL,
 	    .cluster = text_of(o, "cluster"),
 	    .quorum = said_of(o, "quorum"),
 	    .issuing = {why != NULL && why[0] == '\0',
 		why != NULL && why[0] != '\0'},
+	    .issuing_why = text_of(o, "issuing_why"),
+	    .commit = number_of(o, "commit"),
+	    .head_tree_size = number_of(head, "tree_size"),
 	    .head_index = number_of(head, "index"),
 	    .head_time_ms = number_of(head, "time_ms"),
 	    .has_journal = json_is_object(offline),
 	    .offline = said_has(offline, "since", JSON_STRING),
 	    .window_s = number_of(offline, "window_s"),
 	    .journaled = number_of(offline, "journaled"),
+	    .journal_bytes = number_of(offline, "journal_bytes"),
 	    .suspended_published = said_of(o, "suspended_published"),
 	    .lacks_key_types = {json_array_size(lacks) > 0,
 		json_is_array(lacks) && json_array_size(lacks) == 0},
 	    .has_backup = said_has(o, "last_backup", JSON_STRING),
+	    .last_backup = text_of(o, "last_backup"),
 	    .backup_outdated = said_of(o, "last_backup_outdated"),
 	    .untrusted_before = text_of(o, "untrusted_before"),
 	    .lacks_root_before = text_of(o, "lacks_root_before"),
@@ -231,8 +208,11 @@ enum code node_status_read(struct node_status **out, json_t *o, struct err *e)
 	    sizeof(*st->removed_running), read_removed, &st->removed_running_n);
 	st->changed = read_rows(o, "changed_clusters", sizeof(*st->changed),
 	    read_changed, &st->changed_n);
+	st->not_asked = read_rows(o, "not_asked", sizeof(*st->not_asked),
+	    read_member, &st->not_asked_n);
 	if (st->members == NULL || st->crls == NULL || st->suspended == NULL ||
-	    st->removed_running == NULL || st->changed == NULL) {
+	    st->removed_running == NULL || st->changed == NULL ||
+	    st->not_asked == NULL) {
 		node_status_free(st);
 		return err_nomem(e);
 	}
@@ -250,6 +230,7 @@ void node_status_free(struct node_status *st)
 	free(st->suspended);
 	free(st->removed_running);
 	free(st->changed);
+	free(st->not_asked);
 	free(st);
 }
 

@@ -27,9 +27,11 @@ enum member_state {
 
 /* A member, as the node that answered sees it. */
 struct member_status {
+	const json_t *json; /* only to print it */
 	uint64_t id, applied;
 	const char *cluster;
 	enum member_state state;
+	uint64_t level_max; /* the highest feature level that it supports */
 	struct yes_no reachable;
 	struct yes_no heard; /* at any time since that node started */
 	struct yes_no shunned, suspended, witness;
@@ -38,6 +40,8 @@ struct member_status {
 	const char *may_issue_until;
 	const char *complete_until; /* the log has all that it issued so far */
 	const char *last_expiry;    /* of what a removed one may have issued */
+	struct yes_no restored;     /* a removed one has an heir */
+	bool has_restorable; /* a removed one has not, nor one before 1.3 */
 	enum restorable restorable;
 	const json_t *key_copy; /* for json_key_source_take() */
 };
@@ -79,18 +83,21 @@ struct changed_cluster {
 struct node_status {
 	json_t *json; /* only to print it, or to merge it with others */
 	uint64_t id, leader, applied, last_index, clock_ms;
-	uint64_t level; /* 0: it runs 1.0, or has no state yet */
+	uint64_t level;    /* 0: it runs 1.0, or has no state yet */
+	bool knows_levels; /* a node of 1.0 does not */
 	const char *cluster;
 	struct yes_no quorum, issuing;
-	uint64_t head_index, head_time_ms;
+	const char *issuing_why; /* why it does not */
+	uint64_t commit, head_index, head_tree_size, head_time_ms;
 
 	bool has_journal; /* a node of 1.0 has none */
 	struct yes_no offline;
-	uint64_t window_s, journaled;
+	uint64_t window_s, journaled, journal_bytes;
 
 	struct yes_no suspended_published;
 	struct yes_no lacks_key_types;
 	struct yes_no has_backup, backup_outdated;
+	const char *last_backup;
 	const char *untrusted_before, *lacks_root_before;
 	uint64_t rotation_due_ms;     /* of a root rotation's next step; or 0 */
 	const char *crl_notices;      /* base64 */
@@ -103,6 +110,10 @@ struct node_status {
 	struct removed_status *removed_running;
 	struct changed_cluster *changed;
 	size_t members_n, crls_n, suspended_n, removed_running_n, changed_n;
+
+	/* Only others_add() lists these. */
+	struct member_status *not_asked;
+	size_t not_asked_n;
 
 	struct node_status *next; /* for an owner of several */
 };

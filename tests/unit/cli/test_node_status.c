@@ -2,6 +2,7 @@
 #include "../test.h"
 
 #include "cli/answers/node_status.h"
+#include "spoil.h"
 
 #define WHOLE                                                                  \
 	"{\"id\": 1, \"leader\": 2, \"quorum\": true, \"cluster\": \"east\","  \
@@ -60,6 +61,25 @@ TEST(an_empty_status_says_neither_yes_nor_no)
 	assert_string_equal(st->cluster, "");
 }
 
+TEST(a_node_without_state_knows_levels_and_one_of_1_0_does_not)
+{
+	assert_int_equal(take(json_pack("{s:i}", "level", 0)), E_OK);
+	assert_true(st->knows_levels);
+	assert_int_equal(take(json_object()), E_OK);
+	assert_false(st->knows_levels);
+}
+
+TEST(a_member_without_a_word_on_restoring_is_told_from_one_that_is_off)
+{
+	assert_int_equal(
+	    take(json_pack("{s:[{s:s}, {s:n}]}", "members", "restorable",
+		restorable_word(RESTORABLE_OFF), "restorable")),
+	    E_OK);
+	assert_true(st->members[0].has_restorable);
+	assert_false(st->members[1].has_restorable);
+	assert_true(is_unknown(st->members[1].restored));
+}
+
 TEST(nothing_is_said_of_a_member_that_is_not_listed)
 {
 	assert_int_equal(take(json_loads(WHOLE, 0, NULL)), E_OK);
@@ -79,20 +99,6 @@ TEST(a_list_beyond_the_limit_is_refused)
 	json_array_append_new(rows, json_object());
 	assert_int_equal(take(json_pack("{s:o}", "crls", rows)), E_INVAL);
 	assert_null(st);
-}
-
-/* Deletes the member, gives it a type that no yes or no has, or leaves it.
- * True: it was left. */
-static bool spoil(json_t *o, const char *name, unsigned *seed)
-{
-	switch (rand_r(seed) % 4) {
-	case 0: json_object_del(o, name); return false;
-	case 1: json_object_set_new(o, name, json_real(1)); return false;
-	case 2:
-		json_object_set_new(o, name, json_pack("{s:b}", name, true));
-		return false;
-	default: return true;
-	}
 }
 
 TEST(a_missing_or_mistyped_member_is_unknown_and_spoils_no_other)
