@@ -74,19 +74,22 @@ static enum code get(struct session *s, uint64_t index, bool witnessed,
 enum code session_proof(struct session *s, uint64_t index, bool witnessed,
     struct ca_proof *p, struct buf *row, struct ca_record *out, struct err *e)
 {
+	const uint64_t limit_ms = witnessed ? WITNESSED_MS : SIGNED_MS;
 	enum code rc = E_OK;
 
 	/* Not signed yet, or whom we trust changes again this very moment. */
 	WAIT_LOOP(w, .what = "a signed tree head", .brief = true,
-	    .limit_ms = witnessed ? WITNESSED_MS : SIGNED_MS) {
-		uint64_t asked_ms = clock_mono_ms();
+	    .limit_ms = limit_ms) {
+		uint64_t asked_ms = clock_mono_ms(), took_ms;
 
 		rc = get(s, index, witnessed, p, row, out, e);
 		if (rc != E_NOTFOUND && rc != E_STALE)
 			break;
-		/* Only the pauses count.  An answer can take as long as an
+		/* The slowest answer does not count.  It can take as long as an
 		 * election, and the voters sign after that. */
-		w.limit_ms += clock_mono_ms() - asked_ms;
+		took_ms = clock_mono_ms() - asked_ms;
+		if (w.limit_ms < limit_ms + took_ms)
+			w.limit_ms = limit_ms + took_ms;
 	}
 	return rc;
 }
