@@ -13,7 +13,7 @@ while_frozen() { # seconds node command...
 	(sleep "$1" && kill -CONT "${PID[$2]}") &
 	"${@:3}" || rc=$?
 	wait $!
-	return $rc
+	return "$rc"
 }
 check "the only node may take more than a second for a handshake" \
 	while_frozen 2.5 east q cluster list
@@ -41,7 +41,7 @@ interrupted() { # argument of quorate...
 	wait_for 20 stays 3 catches_interrupt $! && kill -INT $!
 	wait $! || rc=$?
 	cat interrupted
-	return $rc
+	return "$rc"
 }
 # Only during a wait.  The earlier ones are shorter than three seconds.
 catches_interrupt() { # process
