@@ -70,6 +70,13 @@ static enum code check_cluster(const struct lost *l, struct err *e)
 
 static enum code check_standing(const struct lost *l, struct err *e)
 {
+	if (l->recovery.view->level >= CA_LEVEL_1_3 &&
+	    !l->facts.suspended.yes && !l->facts.suspended.no)
+		(void)fprintf(l->a->err,
+		    "Warning: the pod runs quorate 1.3, which does not say "
+		    "whether node %llu is suspended. Do not recover a "
+		    "suspended node.\n",
+		    (unsigned long long)l->recovery.node);
 	if (cli_flag(l->a, "--force") || !l->recovery.suspended)
 		return E_OK;
 	return err_set(e, E_DENIED,
