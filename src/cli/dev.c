@@ -19,6 +19,7 @@
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "datadir/datadir.h"
+#include "cli/answers/node_status.h"
 
 #define TRUST_DOMAIN "dev.example"
 #define CLUSTER "dev"
@@ -184,12 +185,13 @@ static bool issues(const struct dev *d, const char *server)
 {
 	const char *const status[] = {"quorate", "status", "-o", "json",
 	    "--identity", d->admin, "--server", server, NULL};
+	CLEANUP(node_status_freep) struct node_status *st = NULL;
 	json_auto_t *o = NULL;
 
 	return free_port(d->ports[PORT_HTTPS], 1) != d->ports[PORT_HTTPS] &&
 	       run_quietly(status, &o, NULL) == E_OK &&
-	       json_is_true(json_object_get(o, "quorum")) &&
-	       output_string(o, "issuing_why")[0] == '\0';
+	       node_status_read(&st, o, NULL) == E_OK && st->quorum.yes &&
+	       st->issuing.yes;
 }
 
 static enum code start(const struct dev *d, const char *server, struct err *e)

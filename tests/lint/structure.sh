@@ -9,6 +9,7 @@ cd "$ROOT" || exit
 
 check "includes follow the layer table" tests/lint/layers.sh
 check "calls follow the layer table" tests/lint/calls.sh "$B"
+check "only the files in the layer table look up JSON members" tests/lint/lookups.sh
 check "the command's Linux-only calls are in platform.c" tests/lint/platform.sh "$B"
 same "only wait.c sleeps in the command" src/cli/term/wait.c \
 	"$(grep -rlE '\b(u|nano)?sleep\(|poll\(NULL' src/cli)"

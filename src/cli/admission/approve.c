@@ -277,7 +277,7 @@ static enum code print_member(
 enum code approve_find(const struct cli_args *a, struct session *s,
     const char *token, struct join_request *out, struct err *e)
 {
-	struct pending_join row;
+	struct pending_join row = {0};
 	const struct ca_view *v;
 	json_t *pending;
 	enum code rc = session_trust(s, &v, e);

@@ -62,6 +62,7 @@ struct cert_row cert_row_of(const json_t *row)
 	    .crl = text_of(row, "crl"),
 	    .names = names_of(row),
 	    .logged = said_has(row, "index", JSON_INTEGER).yes,
+	    .index = number_of(row, "index"),
 	    .shared = said_of(row, "shared"),
 	    .issuer_revoked = said_of(row, "issuer_revoked"),
 	    .is_revoked = revoked != NULL,

@@ -21,6 +21,7 @@ struct cert_row {
 	const char *time, *not_before, *not_after;
 	const char *offline;  /* when it was issued without a quorum */
 	bool logged;          /* otherwise it is only in the node's journal */
+	uint64_t index;       /* of its log entry */
 	struct yes_no shared; /* by the pods of a machine; 1.0 does not say */
 	struct yes_no issuer_revoked;
 

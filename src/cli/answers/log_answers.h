@@ -37,7 +37,7 @@ struct entries_answer {
 	json_t *entries; /* for entry_answer_at() or json_trust_take() */
 	size_t n;
 	uint64_t last_index;
-	const json_t *signed_head; /* as in a head_answer */
+	json_t *signed_head; /* as in a head_answer */
 };
 
 struct entries_answer entries_answer_read(const json_t *o);

@@ -149,6 +149,7 @@ static struct node_status values_of(const json_t *o)
 	    .issuing = {why != NULL && why[0] == '\0',
 		why != NULL && why[0] != '\0'},
 	    .issuing_why = text_of(o, "issuing_why"),
+	    .member_rows = json_object_get(o, "members"),
 	    .commit = number_of(o, "commit"),
 	    .head_tree_size = number_of(head, "tree_size"),
 	    .head_index = number_of(head, "index"),

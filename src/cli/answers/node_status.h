@@ -81,7 +81,8 @@ struct changed_cluster {
 };
 
 struct node_status {
-	json_t *json; /* only to print it, or to merge it with others */
+	json_t *json;        /* only to print it, or to merge it with others */
+	json_t *member_rows; /* likewise; in the order of `members` */
 	uint64_t id, leader, applied, last_index, clock_ms;
 	uint64_t level;    /* 0: it runs 1.0, or has no state yet */
 	bool knows_levels; /* a node of 1.0 does not */

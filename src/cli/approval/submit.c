@@ -259,7 +259,7 @@ static void print_table_last(const struct report *w)
 {
 	if (w->words == NULL || !terminal_is(w->words) ||
 	    (!cli_flag(w->a, "--verbose") &&
-		json_object_get(w->asked, ASKED_UNNAMED) == NULL))
+		!json_has(w->asked, ASKED_UNNAMED)))
 		return;
 	say(w, "\n");
 	output_table(w->words, w->sent->r->acts, REQUEST_COLUMNS);

@@ -320,22 +320,19 @@ static bool would_strand(const void *q, const struct cert_row *cert)
 static enum code read_pods(struct reading *q, struct session *s, struct err *e)
 {
 	struct cutoff *c = q->found;
-	json_t *pod;
-	size_t i;
 	enum code rc =
 	    stranded_if(s, would_strand, q, &c->pods, &c->partial, e);
 
 	if (rc != E_OK)
 		return rc;
-	json_array_foreach(c->pods, i, pod)
-	{
-		bool replaced = json_is_true(json_object_get(pod, "replaced"));
+	for (size_t i = 0; i < json_array_size(c->pods); i++) {
+		struct stranded_pod pod = stranded_pod_at(c->pods, i);
+		bool replaced = pod.replaced;
 
 		c->replaced += replaced;
 		c->certs += !replaced;
-		if (!replaced &&
-		    json_object_set_new(c->holders,
-			output_string(pod, "workload"), json_true()) != 0)
+		if (!replaced && json_object_set_new(c->holders, pod.workload,
+				     json_true()) != 0)
 			return err_nomem(e);
 	}
 	q->skips_mesh = true;

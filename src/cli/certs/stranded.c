@@ -154,6 +154,21 @@ static json_t *row_of(const struct reading *q, const struct cert_row *cert)
 	return row;
 }
 
+struct stranded_pod stranded_pod_at(const json_t *rows, size_t i)
+{
+	const json_t *row = json_array_get(rows, i);
+
+	return (struct stranded_pod){.cluster = output_string(row, "cluster"),
+	    .workload = output_string(row, "workload"),
+	    .ns = output_string(row, "namespace"),
+	    .pod = output_string(row, "pod"),
+	    .until = output_string(row, "until"),
+	    .ztunnel = output_string(row, "ztunnel"),
+	    .lacks_root = said_of(row, "lacks_root").yes,
+	    .suspended = said_of(row, "suspended").yes,
+	    .replaced = said_of(row, "replaced").yes};
+}
+
 static const char *bad_time(const json_t *pod)
 {
 	return output_string(json_object_get(pod, "bad"), "issued");
@@ -272,8 +287,7 @@ static enum code list_pods(json_t *pods, json_t *out, struct err *e)
 static bool any_runs(const json_t *pods)
 {
 	for (size_t i = 0; i < json_array_size(pods); i++)
-		if (json_is_false(
-			json_object_get(json_array_get(pods, i), "replaced")))
+		if (!stranded_pod_at(pods, i).replaced)
 			return true;
 	return false;
 }
@@ -332,7 +346,7 @@ enum code stranded_if(struct session *s, stranded_test *test, const void *arg,
 json_t *stranded_unrevocable(
     struct session *s, const struct node_status *status)
 {
-	json_t *pods = json_array(), *all = NULL, *row;
+	json_t *pods = json_array(), *all = NULL;
 	bool any = false;
 	size_t i;
 
@@ -344,16 +358,14 @@ json_t *stranded_unrevocable(
 		json_decref(pods);
 		return json_null();
 	}
-	json_array_foreach(all, i, row)
-	{
-		if (json_is_false(json_object_get(row, "replaced")))
+	for (i = 0; i < json_array_size(all); i++) {
+		struct stranded_pod p = stranded_pod_at(all, i);
+
+		if (!p.replaced)
 			(void)json_array_append_new(pods,
-			    json_pack("{s:O, s:O, s:O, s:O, s:O}", "cluster",
-				json_object_get(row, "cluster"), "workload",
-				json_object_get(row, "workload"), "pod",
-				json_object_get(row, "pod"), "until",
-				json_object_get(row, "until"), "ztunnel",
-				json_object_get(row, "ztunnel")));
+			    json_pack("{s:s, s:s, s:s, s:s, s:s}", "cluster",
+				p.cluster, "workload", p.workload, "pod", p.pod,
+				"until", p.until, "ztunnel", p.ztunnel));
 	}
 	return pods;
 }
@@ -381,8 +393,7 @@ void stranded_print(FILE *f, const json_t *rows)
 	bool ambient = false;
 
 	for (size_t i = 0; i < json_array_size(rows); i++)
-		ambient |= output_string(
-			       json_array_get(rows, i), "ztunnel")[0] != '\0';
+		ambient |= stranded_pod_at(rows, i).ztunnel[0] != '\0';
 	if (ambient)
 		(void)fputs(
 		    "A ztunnel keeps the certificate while any pod of that "

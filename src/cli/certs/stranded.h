@@ -8,10 +8,19 @@
 #include "cli/answers/cert_row.h"
 #include "cli/session/session.h"
 
-/* Sets *out to [{cluster, workload, namespace, pod, until, ztunnel, lacks_root,
- * suspended, replaced}...], which is the session's.  lacks_root: its own
- * certificate is still trusted.  replaced: its workload has had as many new
- * pods in that cluster since, so this one is probably gone.
+/* A row of the lists below, which are JSON because commands print them.  The
+ * texts borrow from the list. */
+struct stranded_pod {
+	const char *cluster, *workload, *ns, *pod, *until, *ztunnel;
+	bool lacks_root; /* its own certificate is still trusted */
+	bool suspended;
+	/* Its workload has had as many new pods in that cluster since, so this
+	 * one is probably gone. */
+	bool replaced;
+};
+struct stranded_pod stranded_pod_at(const json_t *rows, size_t i);
+
+/* Sets *out to a list, which is the session's.
  * Errors: E_EXHAUSTED if it found none, but could not read all. */
 enum code stranded_find(struct session *s, const struct node_status *status,
     json_t **out, struct err *e) MUST_CHECK;

@@ -73,16 +73,13 @@ enum code suspension_pods(
     struct session *s, const struct ca_admin *c, json_t **out, struct err *e)
 {
 	CLEANUP(node_status_freep) struct node_status *status = NULL;
-	json_t *row;
 	enum code rc = suppose(s, c, &status, e);
 
 	if (rc != E_OK || (rc = stranded_find(s, status, out, e)) != E_OK)
 		return rc;
-	for (size_t i = json_array_size(*out); i-- > 0;) {
-		row = json_array_get(*out, i);
-		if (!json_is_true(json_object_get(row, "suspended")))
+	for (size_t i = json_array_size(*out); i-- > 0;)
+		if (!stranded_pod_at(*out, i).suspended)
 			(void)json_array_remove(*out, i);
-	}
 	return E_OK;
 }
 

@@ -22,6 +22,7 @@
 #include "json/json.h"
 #include "wire/wire.h"
 #include "cli/answers/receipts.h"
+#include "cli/answers/log_answers.h"
 
 #define POLL_MS 100
 /* A node that has just lost its quorum needs about this long to go offline. */
@@ -318,9 +319,9 @@ static void find_in_log(struct delivery *d)
 {
 	struct ca_envelope *env = malloc(sizeof(*env));
 	json_auto_t *acts = json_array();
-	json_t *act, *found = NULL;
+	json_t *act;
 	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
-	size_t i;
+	size_t i, at = SIZE_MAX;
 
 	if (env != NULL &&
 	    wire_envelope_decode(d->signed_msg, env, &mem, NULL) == E_OK &&
@@ -328,13 +329,14 @@ static void find_in_log(struct delivery *d)
 		json_array_foreach(acts, i, act)
 		{
 			if (has_nonce(act, env->nonce))
-				found = act;
+				at = i;
 		}
-	if (found != NULL &&
+	if (at != SIZE_MAX &&
 	    find_envelope(d->s, env, &d->index, NULL) == E_OK) {
 		d->log_rc = E_OK;
 		d->s->change->outcome.replayed = true;
-		d->s->change->outcome.revoked = output_number(found, "revoked");
+		d->s->change->outcome.revoked =
+		    entry_answer_at(acts, at).revoked;
 	}
 	free(env);
 }

@@ -18,6 +18,7 @@
 #include "datadir/pending.h"
 #include "datadir/stage.h"
 #include "json/json.h"
+#include "cli/kube/object.h"
 
 /* ---- Public keys ---- */
 
@@ -62,8 +63,7 @@ static enum code backup_spki(
     const json_t *secret, struct buf *spki, struct err *e)
 {
 	CLEANUP(buf_free) struct buf pem = {0}, der = {0};
-	enum code rc = json_base64_take(
-	    json_object_get(secret, "data"), "operator.pem", &pem, e);
+	enum code rc = kube_secret_take(secret, "operator.pem", &pem, e);
 
 	if (rc == E_OK)
 		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e);

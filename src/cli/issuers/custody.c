@@ -14,6 +14,7 @@
 #include "json/join_request.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
+#include "cli/answers/keys_answer.h"
 
 #define ANSWER_MS 5000
 
@@ -124,8 +125,7 @@ static enum code read_key(const json_t *o, const struct ca_view *v,
 {
 	struct ca_wrapping *w = &out->wrapping;
 	CLEANUP(buf_free) struct buf sig = {0};
-	enum code rc =
-	    json_issuer_keys_take(json_object_get(o, "issuers"), out, e);
+	enum code rc = keys_answer_read(o, out, &sig, e);
 
 	out->wrapped = v->level >= CA_LEVEL_1_2;
 	if (rc == E_OK && out->wrapped &&
@@ -133,8 +133,7 @@ static enum code read_key(const json_t *o, const struct ca_view *v,
 		 o, "wrapping_key", w->key, sizeof(w->key), e)) == E_OK)
 		rc =
 		    json_need_hex(o, "sealed", w->sealed, sizeof(w->sealed), e);
-	if (rc == E_OK &&
-	    (rc = json_base64_take(o, "signature", &sig, e)) == E_OK)
+	if (rc == E_OK)
 		rc = issuer_keys_check_member(out, n, buf_span(&sig), e);
 	return rc;
 }

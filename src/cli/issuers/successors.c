@@ -20,6 +20,7 @@
 #include "cli/term/wait.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
+#include "cli/answers/keys_answer.h"
 
 #define LOOK "quorate issuer list"
 #define ANSWER_MS 5000
@@ -35,11 +36,8 @@ static enum code read_keys(const struct ca_node *n, const json_t *o,
     struct ca_issuer_keys *out, struct err *e)
 {
 	CLEANUP(buf_free) struct buf sig = {0};
-	enum code rc =
-	    json_issuer_keys_take(json_object_get(o, "issuers"), out, e);
+	enum code rc = keys_answer_read(o, out, &sig, e);
 
-	if (rc == E_OK)
-		rc = json_base64_take(o, "signature", &sig, e);
 	if (rc == E_OK)
 		rc = issuer_keys_check_member(out, n, buf_span(&sig), e);
 	return rc;
@@ -50,7 +48,7 @@ static enum code ask_until_made(struct client *c, const char *path, json_t **out
 	WAIT_LOOP(w, .what = "a node to generate keys", .limit_ms = MAKING_MS) {
 		enum code rc = client_get_json(c, path, out, e);
 
-		if (rc != E_OK || !json_is_true(json_object_get(*out, "making")))
+		if (rc != E_OK || !keys_answer_is_pending(*out))
 			return rc;
 		json_decref(*out);
 		*out = NULL;

@@ -76,6 +76,17 @@ struct stateful_set stateful_set_read(const json_t *o)
 	};
 }
 
+const char *stateful_set_secret(const json_t *o, const char *volume)
+{
+	const json_t *all = AT(o, "spec", "template", "spec", "volumes");
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (IS_AT(volume, json_array_get(all, i), "name"))
+			return TEXT_AT(
+			    json_array_get(all, i), "secret", "secretName");
+	return "";
+}
+
 struct helm_release helm_release_read(const json_t *o)
 {
 	const char *state = TEXT_AT(o, "info", "status");

@@ -53,6 +53,8 @@ struct kube_meta kube_meta_read(const json_t *metadata);
 struct kube_object kube_object_read(const json_t *o);
 struct pod_state pod_state_read(const json_t *o);
 struct stateful_set stateful_set_read(const json_t *o);
+/* The Secret that its pods mount as that volume; "" if it is none. */
+const char *stateful_set_secret(const json_t *o, const char *volume);
 struct helm_release helm_release_read(const json_t *o);
 
 /* NULL: the object has none of that key. */

@@ -18,6 +18,7 @@
 #include "cli/cleanup.h"
 #include "json/json.h"
 #include "pki/x509/decode.h"
+#include "cli/answers/cert_row.h"
 
 #define FIRST "c2sp.org/tlog-proof@v1"
 #define PROOF_MAX (1024 * 1024) /* bytes */
@@ -136,7 +137,7 @@ static enum code find(
 	snprintf(path, sizeof(path), "/v1/certs/%s?origin=issued", digits);
 	rc = session_get(s, path, &cert, e);
 	if (rc == E_OK)
-		*index = output_number(cert, "index");
+		*index = cert_row_of(cert).index;
 	return rc;
 }
 

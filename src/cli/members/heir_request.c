@@ -17,6 +17,7 @@
 #include "cli/term/shell_word.h"
 #include "datadir/heir.h"
 #include "json/json.h"
+#include "cli/kube/object.h"
 
 #define SEAL_FILE_MAX 4096
 #define SEAL_VOLUME "seal-key" /* in the chart's StatefulSet */
@@ -54,17 +55,6 @@ void heir_place_close(struct heir_place *p)
 
 /* ---- The seal key ---- */
 
-/* The name of the Secret that the pod mounts; "" if it is another volume. */
-static const char *secret_of(const json_t *set)
-{
-	const json_t *pod = json_object_get(
-	    json_object_get(json_object_get(set, "spec"), "template"), "spec");
-	const json_t *volume =
-	    output_find(json_object_get(pod, "volumes"), "name", SEAL_VOLUME);
-
-	return output_string(json_object_get(volume, "secret"), "secretName");
-}
-
 /* An operator need not be allowed to read it: the pod's request shows it too.
  */
 static void read_secret(const struct kube_node *k, struct buf *out)
@@ -76,11 +66,11 @@ static void read_secret(const struct kube_node *k, struct buf *out)
 	if (file != NULL &&
 	    kubectl_get(&k->kubectl, "statefulset", k->release, &set,
 		&ignored) == E_OK &&
-	    secret_of(set)[0] != '\0' &&
-	    kubectl_get(&k->kubectl, "secret", secret_of(set), &secret,
+	    stateful_set_secret(set, SEAL_VOLUME)[0] != '\0' &&
+	    kubectl_get(&k->kubectl, "secret",
+		stateful_set_secret(set, SEAL_VOLUME), &secret,
 		&ignored) == E_OK)
-		(void)!json_base64_take(
-		    json_object_get(secret, "data"), file + 1, out, NULL);
+		(void)!kube_secret_take(secret, file + 1, out, NULL);
 }
 
 enum code heir_present_key(const struct heir_place *p,

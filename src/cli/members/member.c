@@ -36,25 +36,21 @@ static const struct column rows[] = {
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
-	json_t *o, *row;
-	size_t i;
+	const struct node_status *st;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = session_get(s, STATUS_PATH, &o, e)) != E_OK)
+	if (rc != E_OK || (rc = session_status(s, &st, e)) != E_OK)
 		return rc;
-	if (a->form != FORM_JSON && json_is_false(json_object_get(o, "quorum")))
+	if (a->form != FORM_JSON && st->quorum.no)
 		fprintf(a->err,
 		    "There is no quorum at node %llu, and this is what it "
 		    "sees. Next: quorate status\n",
-		    (unsigned long long)output_number(o, "id"));
-	json_array_foreach(json_object_get(o, "members"), i, row)
-	{
-		if (a->form != FORM_JSON &&
-		    json_is_true(json_object_get(row, "suspended")))
-			json_set(row, "issuing", json_string("suspended"));
-	}
-	return output_list(
-	    a, json_object_get(o, "members"), rows, "No member is known.", e);
+		    (unsigned long long)st->id);
+	for (size_t i = 0; a->form != FORM_JSON && i < st->members_n; i++)
+		if (st->members[i].suspended.yes)
+			json_set(json_array_get(st->member_rows, i), "issuing",
+			    json_string("suspended"));
+	return output_list(a, st->member_rows, rows, "No member is known.", e);
 }
 
 /* ---- remove ---- */

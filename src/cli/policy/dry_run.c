@@ -9,6 +9,7 @@
 #include "cli/change/change.h"
 #include "cli/policy/changes.h"
 #include "cli/term/output.h"
+#include "cli/answers/cert_row.h"
 
 #define WEEK_MS (7 * 86400000ULL)
 #define GROUPS_MAX 20
@@ -108,9 +109,8 @@ static enum code find_cert(struct session *s, const char *from, uint64_t at,
 		    (unsigned long long)(clock_unix_ms() - WEEK_MS), from,
 		    (unsigned long long)at);
 		rc = session_why(s, client_get_json(s->client, path, &o, e), e);
-		*index = output_number(
-		    json_array_get(json_object_get(o, "certs"), 0), "index");
-		at = output_number(o, "next");
+		*index = cert_row_at(cert_page_of(o).certs, 0).index;
+		at = cert_page_of(o).next;
 	} while (rc == E_OK && *index == 0 && at != 0);
 	return rc;
 }

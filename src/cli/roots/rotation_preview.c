@@ -234,17 +234,14 @@ static void print(FILE *f, struct session *s, const struct preview *p)
 static json_t *pods_json(const json_t *pods)
 {
 	json_t *list = json_array();
-	const json_t *row;
-	size_t i;
 
-	json_array_foreach(pods, i, row)
-	{
+	for (size_t i = 0; i < json_array_size(pods); i++) {
+		struct stranded_pod p = stranded_pod_at(pods, i);
+
 		(void)json_array_append_new(
-		    list, json_pack("{s:O, s:O, s:O, s:O}", "cluster",
-			      json_object_get(row, "cluster"), "workload",
-			      json_object_get(row, "workload"), "pod",
-			      json_object_get(row, "pod"), "ztunnel",
-			      json_object_get(row, "ztunnel")));
+		    list, json_pack("{s:s, s:s, s:s, s:s}", "cluster",
+			      p.cluster, "workload", p.workload, "pod", p.pod,
+			      "ztunnel", p.ztunnel));
 	}
 	if (json_array_size(list) == json_array_size(pods))
 		return list;

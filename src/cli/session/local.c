@@ -12,6 +12,7 @@
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "json/json.h"
+#include "cli/answers/log_answers.h"
 
 /* ---- Choosing a node ---- */
 
@@ -193,8 +194,8 @@ static enum code check_head(struct session *s, const struct ca_view *v,
 
 	if (rc != E_OK)
 		return rc;
-	head = json_object_get(o, "signed");
-	if (!json_is_object(head))
+	head = head_answer_read(o).signed_head;
+	if (head == NULL)
 		return err_set(e, E_NOTFOUND, "the node has none");
 	rc = json_signed_head_take(head, out, e);
 	return rc == E_OK ? pki_head_check(v, out, e) : rc;

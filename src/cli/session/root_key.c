@@ -15,6 +15,7 @@
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
 #include "pki/crl_series.h"
+#include "cli/answers/log_answers.h"
 
 static bool dir_noted(const char *operator_dir, char out[PATH_MAX])
 {
@@ -218,7 +219,7 @@ enum code root_key_confirm(struct session *s, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
-	log_s = output_number(head, "time_ms") / 1000;
+	log_s = head_answer_read(head).head.time_ms / 1000;
 	if (now_s <= log_s + CA_CRL_BACKDATE_S)
 		return E_OK;
 	return err_set(e, E_CONFLICT,

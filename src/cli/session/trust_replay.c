@@ -18,16 +18,18 @@
 #include "datadir/datadir.h"
 #include "json/json.h"
 #include "pki/certfile.h"
+#include "cli/answers/log_answers.h"
 
 /* ---- What is kept ---- */
 
-/* The nth from the end, 1 being the newest; NULL: there are not so many. */
-static const json_t *kept_last(const struct session *s, size_t nth)
+/* The nth from the end, 1 being the newest.  Its json is NULL if there are not
+ * so many. */
+static struct entry_answer kept_last(const struct session *s, size_t nth)
 {
-	const json_t *entries = json_object_get(s->kept, "entries");
-	size_t n = json_array_size(entries);
+	const struct entries_answer kept = entries_answer_read(s->kept);
 
-	return n < nth ? NULL : json_array_get(entries, n - nth);
+	return entry_answer_at(
+	    kept.entries, kept.n < nth ? kept.n : kept.n - nth);
 }
 
 /* Each entry vouches for the place of those before it, and nothing yet for that
@@ -35,14 +37,13 @@ static const json_t *kept_last(const struct session *s, size_t nth)
  * has to come again, from whoever is asked now. */
 static enum code take_kept(struct session *s, struct err *e)
 {
-	const json_t *newest = kept_last(s, 1);
 	json_t *settled;
 	enum code rc;
 
-	if (!json_is_string(json_object_get(newest, "entry")))
+	if (kept_last(s, 1).base64[0] == '\0')
 		return err_set(e, E_CORRUPT,
 		    "it does not contain a list of trust entries");
-	if ((settled = json_copy(json_object_get(s->kept, "entries"))) == NULL)
+	if ((settled = json_copy(entries_answer_read(s->kept).entries)) == NULL)
 		return err_nomem(e);
 	(void)json_array_remove(settled, json_array_size(settled) - 1);
 	rc = json_trust_take(s->trust, settled, e);
@@ -101,26 +102,25 @@ void session_know_keys(struct session *s, const struct ca_view *v)
 
 bool session_is_behind(const struct session *s)
 {
-	return s->local != NULL &&
-	       s->local->applied < output_number(kept_last(s, 1), "index");
+	return s->local != NULL && s->local->applied < kept_last(s, 1).index;
 }
 
 /* Is what was newest then still there? */
 static enum code check_kept(struct session *s, struct err *e)
 {
-	const json_t *newest = kept_last(s, 1);
-	uint64_t before = output_number(kept_last(s, 2), "index");
+	const struct entry_answer newest = kept_last(s, 1);
+	uint64_t before = kept_last(s, 2).index;
 	json_t *now = NULL;
 	bool same;
 	enum code rc;
 
-	if (newest == NULL || session_is_behind(s))
+	if (newest.json == NULL || session_is_behind(s))
 		return E_OK;
 	rc = json_trust(ca_replay_state(s->trust), before, 1, &now, e);
 	if (rc != E_OK)
 		return rc;
-	same = json_equal(json_object_get(newest, "entry"),
-	    json_object_get(json_array_get(now, 0), "entry"));
+	same = newest.base64[0] != '\0' &&
+	       strcmp(newest.base64, entry_answer_at(now, 0).base64) == 0;
 	json_decref(now);
 	return same ? E_OK
 		    : err_set(e, E_CONFLICT,
@@ -152,7 +152,7 @@ static enum code save(
 	if (rc != E_OK)
 		return rc;
 	if (!vouches(head, v, &(struct ca_signed_head){0}))
-		head = json_object_get(s->kept, "signed");
+		head = entries_answer_read(s->kept).signed_head;
 	all = json_pack("{s:o, s:O?}", "entries", entries, "signed", head);
 	if (!json_equal(all, s->kept)) {
 		text = json_dumps(all, JSON_COMPACT);
@@ -189,20 +189,19 @@ static enum code fetch_part(struct session *s, json_t **out, struct err *e)
  * newest that was signed, as it says; the caller drops it. */
 static enum code fetch(struct session *s, json_t **head, struct err *e)
 {
-	json_t *o, *list;
-	size_t n;
+	struct entries_answer page;
+	json_t *o;
 	enum code rc;
 
 	do {
 		if ((rc = fetch_part(s, &o, e)) != E_OK)
 			return rc;
-		list = json_object_get(o, "entries");
-		n = json_array_size(list);
-		rc = json_trust_take(s->trust, list, e);
+		page = entries_answer_read(o);
+		rc = json_trust_take(s->trust, page.entries, e);
 		json_decref(*head);
-		*head = json_incref(json_object_get(o, "signed"));
+		*head = json_incref(page.signed_head);
 		json_decref(o);
-	} while (rc == E_OK && n > 0);
+	} while (rc == E_OK && page.n > 0);
 	return rc == E_OK || rc == E_UNSUPPORTED
 		   ? rc
 		   : err_wrap(e, rc,

@@ -43,21 +43,23 @@ static json_t *cut_off_json(const json_t *stranded)
 
 	json_array_foreach(stranded, i, row)
 	{
-		if (json_is_true(json_object_get(row, "replaced"))) {
+		struct stranded_pod pod = stranded_pod_at(stranded, i);
+
+		if (pod.replaced) {
 			json_array_append(replaced, row);
 			continue;
 		}
 		json_array_append(pods, row);
-		lack_root &= json_is_true(json_object_get(row, "lacks_root"));
-		json_set(workloads, output_string(row, "workload"), json_true());
-		if (strcmp(output_string(row, "until"), until) > 0)
-			until = output_string(row, "until");
+		lack_root &= pod.lacks_root;
+		json_set(workloads, pod.workload, json_true());
+		if (strcmp(pod.until, until) > 0)
+			until = pod.until;
 	}
 	return json_pack("{s:I, s:s, s:s, s:b, s:O, s:o}", "workloads",
 	    (json_int_t)json_object_size(workloads), "first",
-	    output_string(json_array_get(pods, 0), "workload"), "until", until,
-	    "all_lack_root", lack_root && json_array_size(pods) > 0, "pods",
-	    pods, "probably_replaced", replaced);
+	    stranded_pod_at(pods, 0).workload, "until", until, "all_lack_root",
+	    lack_root && json_array_size(pods) > 0, "pods", pods,
+	    "probably_replaced", replaced);
 }
 
 static void add_unknown(json_t *o, const char *what, struct err *why)

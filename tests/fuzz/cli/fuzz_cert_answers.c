@@ -7,6 +7,7 @@
 #include "cli/answers/pending_join.h"
 #include "cli/answers/receipts.h"
 #include "cli/answers/status_merge.h"
+#include "cli/answers/keys_answer.h"
 
 static void check_certs(const json_t *o)
 {
@@ -37,6 +38,16 @@ static void check_view(const json_t *o)
 	}
 }
 
+static void check_keys(const json_t *o)
+{
+	static struct ca_issuer_keys keys;
+	struct buf sig = {0};
+
+	if (keys_answer_read(o, &keys, &sig, NULL) == E_OK)
+		HOLDS(json_is_string(json_object_get(o, "signature")));
+	buf_free(&sig);
+}
+
 static void check_merges(json_t *o)
 {
 	json_auto_t *status = json_deep_copy(o), *rows = json_array();
@@ -60,6 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	HOLDS(journaled_answer_of(o).counts ||
 	      journaled_answer_of(o).revoked == 0);
 	HOLDS(upload_answer_of(o).outcome != NULL);
+	check_keys(o);
 	check_merges(o);
 	return 0;
 }

@@ -21,6 +21,7 @@
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/issuer_keys.h"
+#include "cli/kube/object.h"
 
 #define LOOK "quorate issuer list"
 #define SECRET "cacerts"
@@ -65,7 +66,7 @@ static enum code read_key(
 
 	if (rc != E_OK)
 		return rc;
-	rc = json_base64_take(json_object_get(o, "data"), KEY_FILE, &d->pem, e);
+	rc = kube_secret_take(o, KEY_FILE, &d->pem, e);
 	if (rc == E_OK)
 		rc = pki_key_from_pem(buf_span(&d->pem), &d->key, e);
 	return rc == E_OK ? take_key(d, e) : rc;

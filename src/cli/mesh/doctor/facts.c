@@ -12,6 +12,7 @@
 #include "cli/kube/mesh_commands.h"
 #include "cli/session/session.h"
 #include "cli/term/output.h"
+#include "cli/answers/status_merge.h"
 
 /* ---- quorate ---- */
 
@@ -52,8 +53,7 @@ static void read_refused(struct facts *f, struct session *s)
 	json_t *stranded = NULL;
 
 	if (others_merge(s, &f->status, &e) == E_OK)
-		f->held_rules = json_incref(json_object_get(
-		    json_object_get(f->status->json, "deny_rules"), "held"));
+		f->held_rules = json_incref(status_held_rules(f->status->json));
 	if (!f->status->quorum.yes)
 		return;
 	if (stranded_find(s, f->status, &stranded, &e) != E_OK)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/mesh/doctor/rules_parts.h"
+#include "json/json.h"
 
 #define CRL_FILE CRL_DIRECTORY "/ca-crl.pem"
 
@@ -268,7 +269,7 @@ static void check_namespaces(struct exam *x, const json_t *with_sidecars)
 		if (ns->ambient)
 			check_ambient(x, ns->name);
 		if (ns->injected_by != NULL &&
-		    json_object_get(with_sidecars, ns->name) == NULL)
+		    !json_has(with_sidecars, ns->name))
 			check_injected(x, ns->name, ns->injected_by);
 	}
 }

@@ -1,16 +1,12 @@
 /* Rules for healthy workloads that proxies refuse because of an earlier
  * command: an issuer's revocation, or a block whose deny rule outlasts its
  * lift. */
+#include <string.h>
+
 #include "cli/mesh/doctor/rules_parts.h"
 #include "verdict/health.h"
-
-static bool runs_pod(const struct workload *workload, const json_t *stranded)
-{
-	const char *pod = json_string_value(json_object_get(stranded, "pod"));
-
-	return pod != NULL && kube_texts_have(workload->pods, pod) &&
-	       row_has(stranded, "namespace", workload->ns);
-}
+#include "cli/certs/stranded.h"
+#include "cli/answers/status_merge.h"
 
 /* A pod of another cluster may have the same name. */
 static bool is_here(const struct exam *x, const json_t *stranded)
@@ -33,10 +29,13 @@ static void check_workload(struct exam *x, const struct workload *workload)
 
 	json_array_foreach(x->f->stranded, i, row)
 	{
-		if (!is_here(x, row) || !runs_pod(workload, row))
+		struct stranded_pod pod = stranded_pod_at(x->f->stranded, i);
+
+		if (!is_here(x, row) || strcmp(pod.ns, ns) != 0 ||
+		    !kube_texts_have(workload->pods, pod.pod))
 			continue;
 		n++;
-		lack_root &= json_is_true(json_object_get(row, "lacks_root"));
+		lack_root &= pod.lacks_root;
 	}
 	if (n == 0)
 		return;
@@ -83,7 +82,7 @@ void refused_check(struct exam *x)
 	json_array_foreach(x->f->held_rules, i, row)
 	{
 		json_auto_t *target =
-		    health_rule_target(output_string(row, "rule"));
+		    health_rule_target(held_rule_of(row).rule);
 
 		x->r->failed |= target == NULL;
 		if (target != NULL)
@@ -91,7 +90,6 @@ void refused_check(struct exam *x)
 			    "The block of %s is lifted, but proxies refuse it "
 			    "by "
 			    "its deny rule, because %s.",
-			    json_string_value(target),
-			    output_string(row, "why"));
+			    json_string_value(target), held_rule_of(row).why);
 	}
 }

@@ -4,6 +4,7 @@
 
 #include "cli/mesh/migrate/migrate_plan.h"
 #include "cli/session/view.h"
+#include "json/json.h"
 
 #define ZTUNNEL_HAS_CRLS MESH_VERSION(1, 29, 0)
 #define PROXY_HAS_CRLS MESH_VERSION(1, 27, 0)
@@ -307,8 +308,7 @@ static void restart_site(
 
 		snprintf(key, sizeof(key), "%s %s", one->ns, one->name);
 		if (!must_restart(p, s, one) ||
-		    mesh_restart_obstacle(one) != NULL ||
-		    json_object_get(seen, key) != NULL)
+		    mesh_restart_obstacle(one) != NULL || json_has(seen, key))
 			continue;
 		json_object_set_new(seen, key, json_true());
 		plan_then(b);
