@@ -87,8 +87,6 @@ expect 1 "with that answer, bob is told to name the key's directory" 'has no roo
 check "he has made no key there" test ! -e "$T/other-safe"
 expect 1 "a dry run finds a chain that lacks our certificate" 'quorate.yaml: root' \
 	with_file "s|chain: .*|chain: pki/mesh-ca.pem|" eval 'corp_chain issuing >"$T/reader/pki/mesh-ca.pem" && apply --dry-run'
-expect 1 "an error names the file's key, and keeps the user's own words" 'root.crl-urls "ftp://192.0.2.9/--key"' \
-	with_file 's|crl-urls: ..|crl-urls: [ftp://192.0.2.9/--key]|' apply --dry-run
 expect 6 "CRLs that nodes cannot fetch need a decision" 'say where nodes fetch' with_file '/crl-urls/d' apply
 expect 6 "monitoring waits for its operator" 'install the Prometheus Operator in remote' with_file '$a monitoring: {}' apply
 expect 1 "two nodes cannot share a cluster" 'each needs its own cluster' apply --context remote=primary

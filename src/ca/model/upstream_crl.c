@@ -31,10 +31,12 @@ enum code ca_crl_publishable(const struct ca_crl_facts *c, struct err *e)
 		    "CA's base CRL");
 	if (c->size <= CA_UPSTREAM_CRL_MAX)
 		return E_OK;
-	return err_set(e, E_UNSUPPORTED,
+	(void)err_set(e, E_UNSUPPORTED,
 	    "the CRL has %zu bytes, and the limit is %u: ask for a CRL of CA "
-	    "certificates only (ARL) or a partitioned one, or use --anchor own",
+	    "certificates only (ARL) or a partitioned one",
 	    c->size, CA_UPSTREAM_CRL_MAX);
+	err_append(e, 0, ", or use --anchor own");
+	return E_UNSUPPORTED;
 }
 
 enum code ca_crl_in_force(

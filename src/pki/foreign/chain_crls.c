@@ -55,6 +55,11 @@ static enum code check_usable(const struct chain_offer *offer,
 {
 	enum code rc = ca_crl_publishable(f, why);
 
+	if (rc != E_OK && !f->delta) {
+		err_drop_tail(why);
+		err_append(
+		    why, 0, ", or use %s", chain_advice_of(offer)->own_anchor);
+	}
 	if (rc == E_OK)
 		rc = ca_crl_in_force(f, offer->now_s, why);
 	return rc == E_OK && offer->anchored ? ca_crl_suits_envoy(f, why) : rc;
