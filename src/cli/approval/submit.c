@@ -373,9 +373,10 @@ static enum code dispatch(
 		    r->recovery.restores ? "snapshot restore"
 					 : "recover --alone");
 	if ((rc = revoke_deny_usage(
-		 s, p->env.commands, p->env.commands_n, e)) != E_OK)
-		return rc;
-	if ((rc = submission_prepare(&w, e)) != E_OK)
+		 s, p->env.commands, p->env.commands_n, e)) != E_OK ||
+	    (rc = revoke_deny_guard_request(
+		 s, p->env.commands, p->env.commands_n, e)) != E_OK ||
+	    (rc = submission_prepare(&w, e)) != E_OK)
 		return rc;
 	/* That is in no log, and each node is told. */
 	if (p->env.commands[0].kind == CA_ADMIN_SHUN)

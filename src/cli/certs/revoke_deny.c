@@ -106,6 +106,20 @@ enum code revoke_deny_guard(
 	return E_OK;
 }
 
+enum code revoke_deny_guard_request(
+    struct session *s, const struct ca_admin *commands, size_t n, struct err *e)
+{
+	enum code rc =
+	    !cli_flag(s->args, "--kube-context") || commands->force
+		? E_OK
+		: revoke_deny_guard(s, revoke_deny_block(s, commands, n), e);
+
+	return rc == E_OK ? rc
+			  : err_wrap(e, rc,
+				"not submitted, because the request was "
+				"written without --force");
+}
+
 /* ---- --kube-context ---- */
 
 static bool write_in(

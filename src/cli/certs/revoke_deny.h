@@ -25,6 +25,9 @@ enum code revoke_deny_usage(const struct session *s,
 /* Errors: E_DENIED if the rule may stop the mesh, and there is no --force. */
 enum code revoke_deny_guard(
     struct session *s, const struct ca_revoke *block, struct err *e) MUST_CHECK;
+/* The same for the rule that `submit --kube-context` would write itself. */
+enum code revoke_deny_guard_request(struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 
 struct revoke_deny {
 	struct session *s;
