@@ -26,8 +26,6 @@
 #include "cli/term/wait.h"
 #include "json/json.h"
 
-#define LOOK "quorate cert show SERIAL"
-
 /* ---- Arguments ---- */
 
 enum code revoke_serial_parse(
@@ -173,6 +171,18 @@ static void tell_ordered(struct session *s, size_t n)
 		    s->err);
 }
 
+/* Every node has it in force, so nothing is sent.  That is a success also if it
+ * covers no certificate. */
+static void count_repeat(const struct revocation *r)
+{
+	struct change_outcome *did = &r->s->change->outcome;
+	CLEANUP(cutoff_free) struct cutoff known = {0};
+
+	if (cutoff_count(&known, r->s, r->commands, r->n, NULL) == E_OK)
+		did->revoked_before = known.revoked_before;
+	did->replayed = did->revoked_before == 0;
+}
+
 static enum code sign_and_send(struct revocation *r, void *unused, struct err *e)
 {
 	struct session *s = r->s;
@@ -180,10 +190,14 @@ static enum code sign_and_send(struct revocation *r, void *unused, struct err *e
 
 	(void)unused;
 	if (rc == E_OK && r->index != 0) {
-		s->change->outcome.revoked_before = 1;
+		count_repeat(r);
 		order_optional_sign(s, r->commands, r->n);
 	} else if (rc == E_OK) {
-		rc = session_submit(s, r->commands, r->n, LOOK, &r->index, e);
+		rc = session_submit(s, r->commands, r->n,
+		    r->commands->u.revoke.by == CA_REVOKE_SERIAL
+			? "quorate cert show SERIAL"
+			: "quorate audit",
+		    &r->index, e);
 	}
 	if (s->change->ordered)
 		tell_ordered(s, r->n);

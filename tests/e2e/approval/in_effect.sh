@@ -40,7 +40,13 @@ repeats profile set web --account shop/web --dns web.shop.example
 repeats federate add other.example --bundle other/cert.pem
 repeats member set-address east --api-address "${ADDR[east]}" --api-address ca.shop.example
 must "a workload has a certificate" wait_for 20 request cart "$(token east shop cart)"
+must "and a second one" request cart2 "$(token east shop cart)"
 repeats revoke shop/cart
+check "a repeat counts the certificates that were revoked before" file_holds <(q revoke shop/cart -o json) \
+	'.revoked == 0 and .revoked_before == 2'
+must "a name without certificates is blocked" eval 'rm order-*.pem; always revoke shop/nobody'
+check "its repeat counts none" file_holds <(q revoke shop/nobody -o json) '.blocked and .revoked_before == 0'
+rm order-*.pem
 expect 0 "member unshun, where no node is isolated" 'already in effect' always member unshun
 check "set-address gives its usual JSON" file_holds <(q member set-address east "${ADDR[east]}" -o json) \
 	'.logged and .serving and .api_addresses[1] == "ca.shop.example"'
