@@ -37,6 +37,7 @@ struct cert_row cert_row_of(const json_t *row)
 	const json_t *revoked = value_of(row, "revoked", JSON_OBJECT);
 	const json_t *holders = value_of(row, "holders", JSON_OBJECT);
 	const json_t *shown = json_object_get(row, "enforcement");
+	json_t *first = json_array_get(json_object_get(row, "names"), 0);
 
 	return (struct cert_row){
 	    .serial = text_of(row, "serial"),
@@ -79,6 +80,8 @@ struct cert_row cert_row_of(const json_t *row)
 	    .shown_by = number_of(shown, "id"),
 	    .shown_at = number_of(shown, "applied"),
 	    .imported = said_of(row, "imported").yes,
+	    .first_name =
+		first != NULL ? first : json_object_get(row, "subject"),
 	    .serial_negative = said_of(row, "serial_negative").yes,
 	    .record = value_of(row, "record", JSON_OBJECT),
 	};

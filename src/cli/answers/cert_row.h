@@ -41,8 +41,9 @@ struct cert_row {
 	uint64_t shown_by, shown_at;
 
 	bool imported, serial_negative;
-	const char *crl; /* of its own CA, if one was imported */
-	json_t *record;  /* to print; NULL unless its CA is a former issuer */
+	json_t *first_name; /* as in the certificate, or its subject; or NULL */
+	const char *crl;    /* of its own CA, if one was imported */
+	json_t *record; /* to print; NULL unless its CA is a former issuer */
 };
 
 struct cert_page {

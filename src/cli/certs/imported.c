@@ -64,9 +64,7 @@ static void add_words(json_t *row)
 {
 	struct cert_row cert = cert_row_of(row);
 
-	json_object_set(row, "who",
-	    json_is_array(cert.names) ? json_array_get(cert.names, 0)
-				      : cert.names);
+	json_object_set(row, "who", cert.first_name);
 	json_set(row, "crl_text",
 	    json_string(cert.crl[0] != '\0'
 			    ? cert.crl

@@ -118,7 +118,7 @@ static enum reach reach_at(const struct round *r, uint64_t node)
 
 static enum code ask_all(struct round *r, struct err *e)
 {
-	enum code rc = ca_replay_view(r->s->trust, &r->v, e);
+	enum code rc = session_keep_view(r->s, r->s->trust, &r->v, e);
 
 	if (rc != E_OK)
 		return rc;

@@ -70,6 +70,7 @@ static void read_ca(struct facts *f, struct cli_args *a)
 	const struct ca_view *v = NULL;
 	struct err e = {0};
 	struct session *s = a->session;
+	bool borrowed = s != NULL;
 	enum code rc =
 	    s != NULL ? E_OK : session_open(&s, a, SESSION_OPERATOR, &e);
 
@@ -78,7 +79,7 @@ static void read_ca(struct facts *f, struct cli_args *a)
 	if (rc == E_OK)
 		rc = fetch(s, "/v1/crl?format=pem", &f->crls, &e);
 	if (rc == E_OK)
-		rc = session_known(s, &v, &e);
+		rc = (borrowed ? session_seen : session_known)(s, &v, &e);
 	if (rc == E_OK && f->has_chart &&
 	    !span_eq_str(v->trust_domain, f->node.config.trust_domain))
 		rc = err_set(&e, E_CONFLICT,
