@@ -499,8 +499,8 @@ static bool fill_row(
 static enum code add_rows(struct delivery *d, struct err *e)
 {
 	struct change_reach *reach = &d->s->change->reach;
-	struct delivery_row *rows = reallocarray(
-	    reach->nodes, reach->nodes_n + d->v->nodes_n + 1, sizeof(*rows));
+	struct delivery_row *rows = realloc(
+	    reach->nodes, (reach->nodes_n + d->v->nodes_n + 1) * sizeof(*rows));
 
 	if (rows == NULL)
 		return err_nomem(e);

@@ -133,10 +133,10 @@ same "which is printed once" 1 "$(grep -c 'names no CRL of its own' asked)"
 must "a gateway's block is signed" asks_and_signs gateway.pem revoke mesh/ingress
 expect 1 "submit does not write its deny rule" 'written without --force.*looks like a gateway' \
 	q submit gateway.pem --kube-context nowhere
-check "and blocks nothing" shows 'all(.what | test("ingress") | not)' blocked
+check "and blocks nothing" file_holds <(q blocked -o json) 'all(.what | test("ingress") | not)'
 must "it is signed with --force" asks_and_signs forced.pem revoke mesh/ingress --force
 KUBECONFIG=/dev/null q submit forced.pem --kube-context nowhere >forced 2>&1
-check "then submit applies it" shows 'any(.what | test("ingress"))' blocked
+check "then submit applies it" file_holds <(q blocked -o json) 'any(.what | test("ingress"))'
 
 must "two of three voters stop" eval 'node_stop west && node_stop south'
 must "east has noticed" wait_for 20 status_of east '.quorum | not'
