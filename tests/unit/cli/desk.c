@@ -304,13 +304,14 @@ static void take_upstream(struct ca_upstream *u, const json_t *o)
 			take(&rows[i], json_array_get(all, i));                \
 	} while (0)
 
-/* As /v1/view has them.  A command may still borrow from an earlier answer. */
-static void take_shown(struct session *s, struct ca_view *view)
+/* As /v1/view has them.  A command may still borrow from an earlier answer.
+ * False: the answer is not JSON. */
+static bool take_shown(struct session *s, struct ca_view *view)
 {
 	FREED struct buf text = {0};
 	json_t *shown;
+	enum code rc = get(s, "/v1/view", &text);
 
-	(void)get(s, "/v1/view", &text);
 	shown = json_loadb((const char *)text.p, text.len, 0, NULL);
 	if (shown != NULL)
 		assert_int_equal(session_keep(s, shown, NULL), E_OK);
@@ -322,6 +323,7 @@ static void take_shown(struct session *s, struct ca_view *view)
 	TAKE(profiles, struct ca_profile, take_profile);
 	take_policy(&view->policy, json_object_get(shown, "policy"));
 	take_upstream(&view->upstream, json_object_get(shown, "upstream"));
+	return rc != E_OK || shown != NULL;
 }
 
 enum code __wrap_session_trust(
@@ -330,7 +332,8 @@ enum code __wrap_session_trust(
 	static struct ca_view view = {.level = CA_LEVEL_1_0};
 	static struct buf root, crl;
 
-	take_shown(s, &view);
+	if (!take_shown(s, &view))
+		return err_set(e, E_CORRUPT, "the answer is not JSON");
 	buf_clear(&root);
 	*out = &view;
 	(void)get(s, "/v1/crl?issuer=root", &crl);
