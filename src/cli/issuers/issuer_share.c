@@ -95,6 +95,7 @@ enum code issuer_share_wait(
 	const struct ca_view *v;
 	enum code rc = session_trust(s, &v, e);
 
+	*row = (struct issuer_view){0};
 	if (rc != E_OK)
 		return rc;
 	if ((is = ca_shared_newest(v, clock_unix_ms() / 1000)) == NULL)
