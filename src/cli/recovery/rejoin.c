@@ -182,6 +182,8 @@ static enum code check_removed(struct rejoining *w, uint64_t id, struct err *e)
 		return err_set(e, E_CONFLICT,
 		    "the removed node %llu still runs; stop it first",
 		    (unsigned long long)id);
+	/* A volume from before a restore has the same seal key as its heir. */
+	id = ca_who(w->view, id).now;
 	if (ca_is_suspended(ca_who(w->view, id)) && !cli_flag(w->a, "--force"))
 		return err_set(e, E_DENIED,
 		    "node %llu is suspended, and the new node would have its "

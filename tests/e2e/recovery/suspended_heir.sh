@@ -61,4 +61,11 @@ must "the heir is suspended" q issuer suspend west --force --yes
 must "the till is revoked" q revoke shop/till
 expect 1 "no CRL of the heir lets that be lifted" "$UNCONFIRMED.*wait until those have expired" q issuer suspend west --lift
 check "so the till stays refused" refuses east unlogged
+
+# ---- The volume from before the restore ----
+
+must "the heir is removed" q member remove west --force
+node_stop west
+expect 1 "the lost node's volume does not rejoin either" 'node 4 is suspended.*--force' \
+	q recover --rejoin --data west.old --passphrase-file passphrase --yes
 finish
