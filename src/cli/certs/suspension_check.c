@@ -159,6 +159,31 @@ static enum code check_listed(const struct facts *f, bool *runs, struct err *e)
 	return E_OK;
 }
 
+/* A member whose proxies matter, and that has not said what it publishes. */
+static uint64_t first_silent(const struct facts *f)
+{
+	for (size_t i = 0; i < f->status->members_n; i++) {
+		const struct member_status *m = &f->status->members[i];
+		bool silent = !m->reachable.yes;
+
+		for (size_t k = 0; k < f->status->not_asked_n; k++)
+			silent |= f->status->not_asked[k].id == m->id;
+		if (silent && m->state != MEMBER_REMOVED && !m->witness.yes &&
+		    !m->suspended.yes)
+			return m->id;
+	}
+	return 0;
+}
+
+static bool lifts_an_heir(const struct facts *f)
+{
+	for (size_t i = 0; i < f->v->nodes_n; i++)
+		if (f->v->nodes[i].heir_of != 0 &&
+		    suspension_names(f->v, f->c, f->v->nodes[i].id))
+			return true;
+	return false;
+}
+
 /* A node may publish a lost node's CRL in place of the log's. */
 static enum code check_published(
     struct session *s, struct facts *f, struct err *e)
@@ -178,6 +203,12 @@ static enum code check_published(
 			    "again: see quorate status, or add --force",
 			    (unsigned long long)crl->older_at, crl->issuer);
 	}
+	if (rc == E_OK && lifts_an_heir(f) && first_silent(f) != 0)
+		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
+		    "node %llu does not answer, and may publish a CRL from "
+		    "before the restore, so its proxies may accept revoked "
+		    "certificates again: reach that node, or add --force",
+		    (unsigned long long)first_silent(f));
 	return rc;
 }
 

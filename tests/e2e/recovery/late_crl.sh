@@ -79,6 +79,8 @@ expect 0 "cert show does not count on it" 'CRL: no CRL lists .*cannot log the la
 must "the heir is suspended" q issuer suspend west --force --yes
 must "north refuses the till for that" wait_for 20 refuses north till
 expect 1 "a lift would let it pass" 'node 3 publishes an older CRL of issuer west' q issuer suspend west --lift --yes
+expect 1 "nor does the lift go on if north is not asked" 'node 3 does not answer.*--force' \
+	q issuer suspend west --lift --yes --server "$(servers "$(IFS=, && echo "${majority[*]}")")"
 clock_step 0 "$T/north.clock"
 must "with the right time north logs that CRL" wait_for 60 status_of north 'all(.crls[]; .older_at == null)'
 must "the suspension is lifted" q issuer suspend west --lift --yes --force
