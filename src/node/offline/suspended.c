@@ -80,11 +80,19 @@ bool suspended_in(
     void *ctx, const struct ca_view *v, const struct ca_issuer *is)
 {
 	struct node *n = ctx;
-	struct suspensions all = v->suspended, journal;
+	struct suspensions all, journal;
+	struct ca_view *newest;
+	bool suspended;
 
+	/* What has left the journal since v was taken is in a newer view. */
 	suspended_copy(n, &journal);
+	if ((newest = node_view(n)) != NULL)
+		v = newest;
+	all = v->suspended;
 	(void)suspended_join(&all, &journal, v);
-	return ca_is_suspended_for(v, &all, is->node, n->id);
+	suspended = ca_is_suspended_for(v, &all, is->node, n->id);
+	ca_view_unref(newest);
+	return suspended;
 }
 
 bool suspended_here(const struct node *n, const struct ca_issuer *is)

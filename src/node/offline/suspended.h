@@ -15,7 +15,7 @@ bool suspended_follow(struct node *n);
 /* The journal's, for suspended_join.  Any thread, which must call it before it
  * reads the state. */
 void suspended_copy(struct node *n, struct suspensions *out);
-/* suspended_here with that view.  Any thread. */
+/* suspended_here for an issuer of that view.  Any thread. */
 bool suspended_in(
     void *ctx, const struct ca_view *v, const struct ca_issuer *is);
 /* Adds those of the journal that the view may lack, with the index 0.
