@@ -123,16 +123,21 @@ static struct policy_source source_of(const json_t *source, const json_t *when)
 	struct policy_source s = {0};
 
 	for (size_t i = 0; i < sizeof(attributes) / sizeof(*attributes); i++) {
-		const json_t *condition =
-		    output_find(when, "key", attributes[i].key);
 		bool has_domain = attributes[i].has_domain;
 
 		note_values(
 		    &s.plain, AT(source, attributes[i].field), has_domain);
-		note_values(&s.plain, AT(condition, "values"), has_domain);
 		note_values(
 		    &s.negated, AT(source, attributes[i].negated), has_domain);
-		note_values(&s.negated, AT(condition, "notValues"), has_domain);
+		for (size_t k = 0; k < json_array_size(when); k++) {
+			const json_t *one = json_array_get(when, k);
+
+			if (!IS_AT(attributes[i].key, one, "key"))
+				continue;
+			note_values(&s.plain, AT(one, "values"), has_domain);
+			note_values(
+			    &s.negated, AT(one, "notValues"), has_domain);
+		}
 	}
 	return s;
 }

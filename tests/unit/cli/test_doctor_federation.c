@@ -58,6 +58,10 @@ TEST(a_policy_must_name_the_trust_domain_that_it_admits)
 		false},
 	    {"shop", "", "{'when':[{'key':'source.namespace','values':['a']}]}",
 		true},
+	    {"shop", "",
+		"{'when':[{'key':'source.namespace','notValues':['ab']},"
+		"{'key':'source.namespace','values':['a*']}]}",
+		true},
 	    {"shop", "DENY", FROM("'namespaces':['a']"), false},
 	    {"shop", "DENY", FROM("'notNamespaces':['a']"), true},
 	};
