@@ -14,6 +14,11 @@
 
 #define DONE "revoked and logged"
 
+bool revocation_is_repeat(const struct revocation *r)
+{
+	return r->again || r->s->change->outcome.replayed;
+}
+
 /* ---- Sending ---- */
 
 /* The error is enough where every node gives its reason. */
@@ -157,7 +162,7 @@ enum code revocation_finish(
 		imported_warn_unrevoked(r->s, first);
 	if (!r->denied)
 		a->exit = EXIT_FAILED;
-	else if (r->nobody && logged && !r->lenient)
+	else if (r->nobody && logged && !r->lenient && !revocation_is_repeat(r))
 		a->exit = EXIT_NOBODY;
 	return E_OK;
 }

@@ -36,6 +36,9 @@ struct revocation {
 	struct revocation_published published;
 };
 
+/* Was it in effect before this command ran? */
+bool revocation_is_repeat(const struct revocation *r);
+
 /* Has the signed commands logged or journaled, and sets r->index and r->again.
  */
 typedef enum code revocation_sender(

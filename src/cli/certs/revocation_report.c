@@ -13,11 +13,6 @@
 #include "cli/term/terminal.h"
 #include "json/json.h"
 
-static bool is_repeat(const struct revocation *r)
-{
-	return r->again || r->s->change->outcome.replayed;
-}
-
 /* ---- What the log says ---- */
 
 static void print_name(FILE *f, const struct revocation *r)
@@ -102,7 +97,7 @@ static void print_request(FILE *f, const struct revocation *r)
 {
 	if (r->orders != NULL && r->index != 0)
 		(void)fprintf(f, "The approval request was %sapplied.\n",
-		    is_repeat(r) ? "already " : "");
+		    revocation_is_repeat(r) ? "already " : "");
 }
 
 static void print_ambient_hint(FILE *f, const struct ca_revoke *r)
@@ -172,7 +167,7 @@ static void print_words(FILE *f, const struct revocation *r)
 	const struct ca_revoke *first = &r->commands->u.revoke;
 	/* Of a serial it is known that it has expired. */
 	bool unknown = r->nobody && first->by != CA_REVOKE_SERIAL;
-	bool counted = r->index != 0 && !unknown && !is_repeat(r);
+	bool counted = r->index != 0 && !unknown && !revocation_is_repeat(r);
 	bool has_next = false;
 
 	if (!counted || (!r->nobody && revoke_answer_is_bad(r->s)))
@@ -194,12 +189,16 @@ static void print_words(FILE *f, const struct revocation *r)
 		print_published(f, &r->published);
 }
 
+/* Scripts for `submit` find its report on standard output. */
 void revocation_report_failure(const struct revocation *r)
 {
-	FILE *f = r->s->err;
+	const struct cli_args *a = r->s->args;
+	FILE *f = r->orders != NULL && a->form != FORM_JSON ? a->out : r->s->err;
 
 	if (r->nobody || revoke_answer_is_bad(r->s))
 		(void)revoke_answer_print(f, r);
+	if (r->orders != NULL && !r->nobody && !revocation_is_repeat(r))
+		print_logged(f, r);
 	print_request(f, r);
 	deliver_print(f, r->s);
 	enforcement_print(f, r->s);
@@ -207,7 +206,8 @@ void revocation_report_failure(const struct revocation *r)
 
 /* ---- JSON ---- */
 
-/* A journaled revocation has these members too, as false and 0. */
+/* For a journaled revocation, `revoke` has the members that only the log knows
+ * as false and 0, and `submit` omits them. */
 static json_t *report_json(const struct revocation *r)
 {
 	static const struct change_outcome unlogged;
@@ -216,15 +216,17 @@ static json_t *report_json(const struct revocation *r)
 	bool logged = r->index != 0;
 	const struct change_outcome *did =
 	    logged ? &r->s->change->outcome : &unlogged;
+	bool says = logged || r->orders == NULL, counts = says && !r->again;
 	json_t *o = json_object();
 
 	(void)json_object_set(o, "orders", r->orders);
 	json_set(o, "index", logged ? json_u64(r->index) : json_null());
 	json_set(o, "lifted", json_false());
-	json_set(o, "blocked",
-	    json_boolean(
-		logged && revocation_blocks(&r->commands[r->n - 1].u.revoke)));
-	if (!r->again) {
+	if (says)
+		json_set(o, "blocked",
+		    json_boolean(logged && revocation_blocks(
+					       &r->commands[r->n - 1].u.revoke)));
+	if (counts) {
 		json_set(o, "revoked", json_u64(did->revoked));
 		json_set(o, "revoked_before", json_u64(did->revoked_before));
 		json_set(o, "revoking", json_boolean(did->revoking));
@@ -232,7 +234,7 @@ static json_t *report_json(const struct revocation *r)
 	json_set(o, "published_everywhere",
 	    json_boolean(
 		r->waited && !p->idle && json_array_size(p->lacking) == 0));
-	if (!r->again)
+	if (counts)
 		json_set(o, "issuers", json_u64(did->issuers));
 	if (r->waited)
 		json_set(o, "lacking", json_incref(p->lacking));
@@ -253,8 +255,10 @@ enum code revocation_report(
 		print_words(a->out, r);
 		return E_OK;
 	}
-	/* Where the exit status is 0, a person must still learn of a typo. */
-	if (r->nobody && (r->index == 0 || r->lenient))
+	/* Unless exit status 4 of `revoke` says so, a person must still learn of
+	 * a typo. */
+	if (r->nobody &&
+	    (r->index == 0 || r->orders != NULL || revocation_is_repeat(r)))
 		(void)revoke_answer_print(a->err, r);
 	o = report_json(r);
 	return json_failed(o) ? err_nomem(e) : output_pack(a, e, "O", o);

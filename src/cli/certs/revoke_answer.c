@@ -28,26 +28,29 @@
 
 /* ---- A name that matches nothing ---- */
 
-/* A journal counts only what is newly revoked, so a repeat needs a look too. */
-bool revoke_answer_is_nobody(const struct revocation *r)
+static bool log_has_none(const struct revocation *r)
 {
-	struct session *s = r->s;
-	const struct ca_revoke *first = &r->commands[0].u.revoke;
-	struct ca_select scope = target_scope(first);
 	CLEANUP(cutoff_free) struct cutoff known = {0};
 
-	if (r->again || s->change->outcome.replayed)
-		return false; /* a repeat counts nothing */
-	if (scope_is_kind(first->by))
-		return certs_none(s, &scope);
-	if (r->index != 0)
-		return s->change->outcome.revoked +
-			       s->change->outcome.revoked_before ==
-			   0 &&
-		       !s->change->outcome.revoking;
-	return deliver_revoked(s) == 0 &&
-	       cutoff_count(&known, s, r->commands, r->n, NULL) == E_OK &&
+	return cutoff_count(&known, r->s, r->commands, r->n, NULL) == E_OK &&
 	       known.certs + known.revoked_before == 0 && !known.partial;
+}
+
+/* A repeat counts nothing, and a journal only what is newly revoked. */
+bool revoke_answer_is_nobody(const struct revocation *r)
+{
+	const struct change_outcome *did = &r->s->change->outcome;
+	const struct ca_revoke *first = &r->commands[0].u.revoke;
+	struct ca_select scope = target_scope(first);
+
+	if (scope_is_kind(first->by))
+		return certs_none(r->s, &scope);
+	if (revocation_is_repeat(r))
+		return first->by != CA_REVOKE_SERIAL && log_has_none(r);
+	if (r->index != 0)
+		return did->revoked + did->revoked_before == 0 &&
+		       !did->revoking;
+	return deliver_revoked(r->s) == 0 && log_has_none(r);
 }
 
 static const struct ca_revoke *block_of(const struct revocation *r)

@@ -94,9 +94,10 @@ enum code revoke_deny_guard(
 						     : states_of(s, rule);
 	if ((states & 1U << DENY_MISSING) != 0)
 		return err_set(e, E_DENIED,
-		    "nothing is revoked: %s looks like a gateway or "
+		    "nothing was changed: %s looks like a gateway or "
 		    "another part of Istio, and its deny rule would stop all "
-		    "traffic through it at once; add --force to do that",
+		    "traffic through it at once; run quorate revoke with "
+		    "--force to do that",
 		    rule);
 	if ((states & 1U << DENY_UNKNOWN) != 0)
 		output_error(s->err,

@@ -45,6 +45,7 @@ repeats revoke shop/cart
 check "a repeat counts the certificates that were revoked before" file_holds <(q revoke shop/cart -o json) \
 	'.revoked == 0 and .revoked_before == 2'
 must "a name without certificates is blocked" eval 'rm order-*.pem; always revoke shop/nobody'
+expect 0 "its repeat still doubts the spelling" 'No unexpired certificate matched shop/nobody' q revoke shop/nobody
 check "its repeat counts none" file_holds <(q revoke shop/nobody -o json) '.blocked and .revoked_before == 0'
 rm order-*.pem
 expect 0 "member unshun, where no node is isolated" 'already in effect' always member unshun
