@@ -269,3 +269,11 @@ enum code fs_join(
 		    e, E_INVAL, "path is too long: %s/%s", dir, name);
 	return E_OK;
 }
+
+void fs_reserve_stdio(void)
+{
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0)
+			(void)open(
+			    "/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+}

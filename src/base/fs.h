@@ -49,4 +49,8 @@ enum code fs_join(char *out, size_t size, const char *dir, const char *name,
  * as that can be done.  Nobody else writes there now. */
 void fs_sweep(const char *dir);
 
+/* Gives a closed standard stream a descriptor that fails as a closed one does,
+ * so that no socket or file takes its number.  Call it first in a program. */
+void fs_reserve_stdio(void);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "base/fs.h"
 #include "cli/cli.h"
 #include "cli/keys/token_keys.h"
 #include "cli/recovery/disk.h"
@@ -20,6 +21,7 @@ int main(int argc, char **argv)
 {
 	struct err e = {0};
 
+	fs_reserve_stdio();
 	if (sodium_init() < 0 || pki_start(&e) != E_OK) {
 		fprintf(stderr,
 		    "quorate: cannot start libsodium or OpenSSL%s%s\n",

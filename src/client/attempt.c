@@ -20,6 +20,8 @@
 #include "http/client/outbound.h"
 #include "pki/far_key.h"
 
+#define TIMER_SLACK_MS 50 /* libevent's clock is coarse */
+#define IMPATIENT_MS 30000 /* after patient_ms was spent in vain */
 #define SLOW_TUNNEL_MS 5000 /* for the second handshake through a proxy */
 
 struct exchange {
@@ -104,6 +106,23 @@ static const char *doubt_port(
 		snprintf(out, 60, "; is %u its %s port?", port,
 		    x->a->http2 ? "gRPC" : "HTTPS");
 	return out;
+}
+
+/* A command makes many calls, and must not wait long in each for a server that
+ * hangs. */
+static atomic_uint_fast64_t impatient_until_ms;
+
+static unsigned connect_ms_of(const struct client *c)
+{
+	return c->patient_ms != 0 && clock_mono_ms() >= impatient_until_ms
+		   ? c->patient_ms
+		   : c->connect_ms;
+}
+
+static void lose_patience(const struct client *c, uint64_t waited_ms)
+{
+	if (c->patient_ms != 0 && waited_ms >= c->patient_ms)
+		impatient_until_ms = clock_mono_ms() + IMPATIENT_MS;
 }
 
 static enum verdict failed(struct exchange *x, struct err *e)
@@ -417,7 +436,7 @@ static enum verdict run_kept(
 		drop(kept);
 		return TRY_NEXT;
 	}
-	begin(x, x->c->connect_ms);
+	begin(x, connect_ms_of(x->c));
 	on_shaken(x);
 	v = use(x, s, kept, e);
 	if (v == TRY_DONE || x->late)
@@ -493,7 +512,7 @@ static enum verdict run_sockets(struct exchange *x, const struct server *s,
 
 		x->via = outbound_proxy(r);
 		begin(x, x->patient && x->via != NULL ? SLOW_TUNNEL_MS
-						      : x->c->connect_ms);
+						      : connect_ms_of(x->c));
 		v = x->a->http2 ? run_h2(x, s, &why) : run_http1(x, s, &why);
 		x->slow_tunnel |= x->via != NULL && x->late && !x->shaken &&
 				  x->handshake_ms < SLOW_TUNNEL_MS;
@@ -532,7 +551,7 @@ static enum verdict run_fresh(
 		    .port = port_of(x, s),
 		    .fresh_only = x->c->plain && is_post(x->a),
 		    .lookup_ms = x->c->lookup_ms,
-		    .connect_ms = x->c->connect_ms},
+		    .connect_ms = connect_ms_of(x->c)},
 		.done = on_socket,
 		.arg = x},
 	    .proxy = &x->c->proxy,
@@ -645,6 +664,8 @@ enum verdict attempt_run(
 	}
 	tick = waiting_new(&w);
 	v = run_without_sigpipe(&x, s, e);
+	if (v == TRY_NEXT)
+		lose_patience(c, clock_mono_ms() - w.since_ms + TIMER_SLACK_MS);
 	waiting_end(&w, tick);
 	event_free(x.timer);
 	return v;

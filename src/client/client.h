@@ -35,6 +35,9 @@ struct client_options {
 	struct span cert_pem;           /* client certificate; may be empty */
 	EVP_PKEY *key;                  /* its key */
 	unsigned connect_ms, answer_ms; /* 0: as above */
+	/* For a handshake, in place of connect_ms, unless one has lately taken
+	 * that long in vain in this process.  May be 0. */
+	unsigned patient_ms;
 	/* Called now and then while a server is waited for, and for how long
 	 * that has been; with NULL when it is over.  May be NULL. */
 	void (*waits)(const char *server, unsigned ms);

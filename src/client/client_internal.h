@@ -35,7 +35,7 @@ struct client {
 	struct egress proxy; /* in place of the environment's, if any */
 	bool pinned;
 	uint8_t pin[SHA256_LEN];
-	unsigned connect_ms, answer_ms;
+	unsigned connect_ms, answer_ms, patient_ms;
 	unsigned lookup_ms; /* of the next attempt; 0: the default */
 	void (*waits)(const char *server, unsigned ms); /* or NULL */
 	size_t body_max;                                /* of an answer */

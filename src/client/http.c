@@ -79,6 +79,7 @@ enum code client_open(
 	if (c == NULL)
 		return err_nomem(e);
 	c->connect_ms = o->connect_ms > 0 ? o->connect_ms : CLIENT_CONNECT_MS;
+	c->patient_ms = o->patient_ms;
 	c->answer_ms = o->answer_ms > 0 ? o->answer_ms : CLIENT_ANSWER_MS;
 	c->waits = o->waits;
 	c->moved = o->moved;

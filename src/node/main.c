@@ -214,6 +214,7 @@ int main(int argc, char **argv)
 	enum code rc;
 	int status;
 
+	fs_reserve_stdio();
 	if (!take_args(argc, argv, &a, &status))
 		return status;
 	start_log(&a);

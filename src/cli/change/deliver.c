@@ -612,6 +612,7 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	d->s = s;
 	d->signed_msg = signed_msg;
 	read_kind(d);
+	wait_change_is_sent();
 	rc = deliver(d, look, e);
 	if (index != NULL)
 		*index = d->index;

@@ -13,6 +13,7 @@
 #include "cli/term/output.h"
 #include "wire/schema.h"
 #include "cli/answers/receipts.h"
+#include "cli/term/wait.h"
 
 /* So long a command whose outcome is unknown may still be applied: after that
  * an operator who looks knows for certain. */
@@ -52,8 +53,10 @@ enum code session_send(struct session *s, struct span signed_msg,
 	    .once = true};
 	json_auto_t *answer = NULL;
 	uint64_t at;
-	enum code rc = client_json(s->client, CLIENT_ANY, &r, &answer, e);
+	enum code rc;
 
+	wait_change_is_sent();
+	rc = client_json(s->client, CLIENT_ANY, &r, &answer, e);
 	if (rc == E_OK)
 		rc = applied(
 		    s, answer, r.body, look, index != NULL ? index : &at, e);

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <termios.h>
@@ -28,9 +29,39 @@ static enum code first_line(struct buf *out, const char *from, struct err *e)
 				  "the first line from %s is empty", from);
 }
 
+static const int endings[] = {SIGINT, SIGQUIT, SIGTERM, SIGHUP};
+#define ENDINGS (sizeof(endings) / sizeof(*endings))
+static volatile sig_atomic_t ended_by;
+
+static void on_ending(int number)
+{
+	ended_by = number;
+}
+
+/* A signal interrupts the read, and is raised again once the echo is back. */
+static void defer_endings(struct sigaction had[ENDINGS])
+{
+	const struct sigaction defer = {.sa_handler = on_ending};
+
+	ended_by = 0;
+	for (size_t i = 0; i < ENDINGS; i++)
+		if (sigaction(endings[i], NULL, &had[i]) == 0 &&
+		    had[i].sa_handler != SIG_IGN)
+			(void)sigaction(endings[i], &defer, NULL);
+}
+
+static void allow_endings(const struct sigaction had[ENDINGS])
+{
+	for (size_t i = 0; i < ENDINGS; i++)
+		(void)sigaction(endings[i], &had[i], NULL);
+	if (ended_by != 0)
+		(void)raise(ended_by);
+}
+
 static enum code ask(
     int tty, const char *prompt, struct buf *out, struct err *e)
 {
+	struct sigaction had[ENDINGS];
 	struct termios was, quiet;
 	char c;
 	ssize_t n = 0;
@@ -40,11 +71,13 @@ static enum code ask(
 		    e, E_IO, "cannot use the terminal: %s", strerror(errno));
 	quiet = was;
 	quiet.c_lflag &= ~(tcflag_t)ECHO;
+	defer_endings(had);
 	tcsetattr(tty, TCSAFLUSH, &quiet);
-	while (out->len < PASSPHRASE_MAX && (n = read(tty, &c, 1)) == 1 &&
-	       c != '\n')
+	while (ended_by == 0 && out->len < PASSPHRASE_MAX &&
+	       (n = read(tty, &c, 1)) == 1 && c != '\n')
 		buf_add(out, &c, 1);
 	tcsetattr(tty, TCSAFLUSH, &was);
+	allow_endings(had);
 	if (write(tty, "\n", 1) < 0 || n != 1)
 		return err_set(e, E_IO, "nothing was typed");
 	return buf_check(out, e);

@@ -234,13 +234,13 @@ static enum code load_root(
 }
 
 /* Failover gives a server a second for the handshake.  The only one gets as
- * long as a node waits for it. */
-static unsigned connect_ms_of(
+ * long as a node waits for it, if --timeout allows. */
+static unsigned patient_ms_of(
     const struct session *s, const char *const *servers, size_t n)
 {
 	bool only = n == 1 && s->servers_n == 1 && strcmp(servers[0], s->servers[0]) == 0;
 
-	return only ? ONLY_SERVER_MS : CLIENT_CONNECT_MS;
+	return only ? (unsigned)wait_within_timeout(ONLY_SERVER_MS) : 0;
 }
 
 static struct client_options options_of(
@@ -248,7 +248,7 @@ static struct client_options options_of(
 {
 	return (struct client_options){.servers = servers,
 	    .servers_n = n,
-	    .connect_ms = connect_ms_of(s, servers, n),
+	    .patient_ms = patient_ms_of(s, servers, n),
 	    .root_pem = buf_span(&s->root_pem),
 	    .root_sha256 = s->pinned ? s->pin : NULL,
 	    .known_keys = buf_span(&s->known_keys),

@@ -51,6 +51,11 @@ enum code wait_usage(const struct cli_args *a, struct err *e)
 		   : cli_usage(e, "--wait %s: expected all", wait);
 }
 
+uint64_t wait_within_timeout(uint64_t ms)
+{
+	return timeout_ms != 0 && timeout_ms < ms ? timeout_ms : ms;
+}
+
 static uint64_t deadline_of(const struct wait *w)
 {
 	uint64_t none = 0;
@@ -85,7 +90,8 @@ unsigned wait_spent_s(const struct wait *w)
 
 /* ---- Ctrl-C ---- */
 
-static const char *_Atomic awaited;
+static const char *_Atomic awaited; /* NULL: no wait is shown */
+static atomic_bool sent;
 
 static void put(const char *text)
 {
@@ -95,9 +101,16 @@ static void put(const char *text)
 /* The command still ends by the signal, as a shell expects. */
 static void on_interrupt(int number)
 {
-	put("\nquorate: interrupted while waiting for ");
-	put(awaited);
-	put(". Nothing was undone: see quorate status.\n");
+	const char *what = awaited;
+
+	if (what != NULL) {
+		put("\nquorate: interrupted while waiting for ");
+		put(what);
+		put(". Nothing was undone: see quorate status.\n");
+	} else {
+		put("\nquorate: interrupted after the change was sent, so it "
+		    "may be in effect: see quorate audit.\n");
+	}
 	(void)raise(number);
 }
 
@@ -109,6 +122,12 @@ static void swap_handler(void (*from)(int), void (*to)(int))
 
 	if (sigaction(SIGINT, NULL, &had) == 0 && had.sa_handler == from)
 		(void)sigaction(SIGINT, &next, NULL);
+}
+
+void wait_change_is_sent(void)
+{
+	sent = true;
+	swap_handler(SIG_DFL, on_interrupt);
 }
 
 /* ---- The loop ---- */
@@ -178,6 +197,8 @@ void wait_end(struct wait *w)
 {
 	if (!w->shown)
 		return;
-	swap_handler(on_interrupt, SIG_DFL);
+	if (!sent)
+		swap_handler(on_interrupt, SIG_DFL);
+	awaited = NULL;
 	terminal_waited();
 }

@@ -61,6 +61,10 @@ struct wait {
 enum code wait_take_timeout(const struct cli_args *a, struct err *e) MUST_CHECK;
 /* A usage error if --wait has another value than "all". */
 enum code wait_usage(const struct cli_args *a, struct err *e) MUST_CHECK;
+/* ms, or --timeout if that is shorter. */
+uint64_t wait_within_timeout(uint64_t ms);
+/* From now on, Ctrl-C says that a change may be in effect. */
+void wait_change_is_sent(void);
 /* False: the time is up, and this round is the last. */
 bool wait_lasts(struct wait *w, uint64_t now_ms);
 unsigned wait_spent_s(const struct wait *w);

@@ -18,6 +18,33 @@ while_frozen() { # seconds node command...
 check "the only node may take more than a second for a handshake" \
 	while_frozen 2.5 east q cluster list
 
+kill -STOP "${PID[east]}"
+expect 1 "--timeout shortens that" 'no answer in 1000 ms' q revoke shop/cart --wait all --timeout 1s
+expect 1 "and a node that hangs gets that time only once" 'no answer in 1000 ms' q revoke shop/cart
+kill -CONT "${PID[east]}"
+
+expect 1 "with standard output closed, a list fails instead of going to the socket" 'cannot write' \
+	eval 'q cert list -o json >&-'
+
+echoes_after_ctrl_c() { # argument of quorate...
+	python3 - "$@" <<-'END'
+		import os, pty, signal, sys, termios, time
+		pid, terminal = pty.fork()
+		if pid == 0:
+		    signal.signal(signal.SIGINT, signal.SIG_DFL)
+		    os.execvp("quorate", ["quorate", *sys.argv[1:]])
+		kept = os.dup(terminal)
+		echoes = lambda: termios.tcgetattr(kept)[3] & termios.ECHO
+		signal.alarm(20)
+		while echoes():
+		    time.sleep(0.05)
+		os.write(terminal, b"\3")
+		status = os.waitpid(pid, 0)[1]
+		sys.exit(not (echoes() and os.WTERMSIG(status) == signal.SIGINT))
+	END
+}
+check "Ctrl-C at a passphrase prompt leaves the terminal's echo on" echoes_after_ctrl_c issuer rotate
+
 mark() { # number
 	https east /v1/mark --cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
 		-H 'Content-Type: application/json' -d "{\"number\":\"$1\"}"
@@ -43,7 +70,7 @@ interrupted() { # argument of quorate...
 	cat interrupted
 	return "$rc"
 }
-# Only during a wait.  The earlier ones are shorter than three seconds.
+# From when the change is sent.  The wait for the nodes begins within three seconds.
 catches_interrupt() { # process
 	((0x$(awk '$1 == "SigCgt:" { print $2 }' "/proc/$1/status") & 2))
 }

@@ -137,7 +137,7 @@ TEST(without_a_terminal_the_backlog_gets_a_line_now_and_then)
 }
 
 /* What a process says that gets Ctrl-C in that round of a wait of two. */
-static void interrupt_in(unsigned round, char text[200])
+static void interrupt_in(unsigned round, bool sent, char text[200])
 {
 	int ends[2], status;
 	pid_t child;
@@ -146,6 +146,8 @@ static void interrupt_in(unsigned round, char text[200])
 	if ((child = fork()) == 0) {
 		(void)signal(SIGINT, SIG_DFL);
 		(void)dup2(ends[1], STDERR_FILENO);
+		if (sent)
+			wait_change_is_sent();
 		WAIT_LOOP(two, .what = "a pod", .limit_ms = WAIT_FOREVER) {
 			if (two.rounds == round)
 				(void)raise(SIGINT);
@@ -166,16 +168,24 @@ TEST(ctrl_c_says_what_was_awaited_and_still_ends_the_command)
 {
 	char text[200] = "";
 
-	interrupt_in(2, text);
+	interrupt_in(2, false, text);
 	assert_string_equal(text,
 	    "\nquorate: interrupted while waiting for a pod. Nothing was "
 	    "undone: see quorate status.\n");
+}
+
+TEST(ctrl_c_outside_a_wait_says_that_a_change_was_sent)
+{
+	char text[200] = "";
+
+	interrupt_in(3, true, text);
+	assert_non_null(strstr(text, "may be in effect"));
 }
 
 TEST(ctrl_c_after_a_wait_says_nothing_of_it)
 {
 	char text[200] = "";
 
-	interrupt_in(3, text);
+	interrupt_in(3, false, text);
 	assert_string_equal(text, "");
 }
