@@ -59,6 +59,13 @@ case $?:$out in
 *) printf '%s\nnot ok nodes by name keep their quorum\n' "$out" && rc=1 ;;
 esac
 
+out=$(chaos/run.sh -verdict -nodes 2 -window 72h -seed 4 2>&1)
+case $?:$out in
+0:*) grep '^ok ' <<<"$out" ;;
+3:*'need network namespaces'*) echo "skip the verdict under faults: there are no namespaces" ;;
+*) printf '%s\nnot ok the verdict follows the outside probes\n' "$out" && rc=1 ;;
+esac
+
 # For the right reason: it is a record that is missing, and on that node.  This
 # one runs as it would without namespaces.
 out=$(LOOPBACK=yes chaos/run.sh -for 0s -drop -patience 3s -report /dev/null 2>&1)

@@ -23,6 +23,8 @@ const (
 	diskSlow
 	diskFailing
 	diskTorn
+	diskCrawling
+	diskFrozen
 )
 
 // A blow is one fault, at one node.

@@ -33,6 +33,7 @@ var (
 	page     = flag.String("report", "", "the page that is written")
 	ledger   = flag.String("runs", "", "a line is added to this file")
 	commit   = flag.String("commit", "", "for that line")
+	judging  = flag.Bool("verdict", false, "only judge the verdict, under each fault of the environment")
 	summing  = flag.Bool("sum", false, "only say what the runs of that file add up to")
 )
 
@@ -97,6 +98,9 @@ func main() {
 	}
 	say("seed %d, %d nodes, by name: %v, in %s", *seed, *size, byName, *folder)
 	w := newWorld()
+	if *judging {
+		os.Exit(w.judgeVerdicts())
+	}
 	stop := w.startClients()
 	if *lossy && *allowed > 0 {
 		need(blow{world: w, at: w.nodes[*size-1]}.dropJournal())

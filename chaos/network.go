@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -57,6 +58,7 @@ type network struct {
 	obstacles sync.Map // *obstacle
 	dnsFaults sync.Map // *dnsFault
 	gateways  gateways
+	largest   atomic.Int64 // a longer packet between nodes is lost; 0: none is
 }
 
 // attach gives the calling thread's namespace its device.
@@ -100,6 +102,11 @@ func (n *network) fate(from, to netip.Addr) (lost bool, delay time.Duration) {
 	return lost, delay
 }
 
+func (n *network) isTooLong(from, to netip.Addr, length int) bool {
+	largest := int(n.largest.Load())
+	return largest != 0 && length > largest && isNode(from) && isNode(to)
+}
+
 func (n *network) carry(device *os.File) {
 	lines := map[netip.Addr]chan late{}
 	room := make([]byte, 65536)
@@ -111,7 +118,7 @@ func (n *network) carry(device *os.File) {
 		}
 		to := netip.AddrFrom4([4]byte(packet[16:]))
 		switch lost, delay := n.fate(from, to); {
-		case lost:
+		case lost || n.isTooLong(from, to, len(packet)):
 		case delay == 0:
 			n.deliver(to, packet)
 		default:

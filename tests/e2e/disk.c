@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 enum { FULL = 1, READ_ONLY = 2, SLOW = 4, FAILING = 8, TORN = 16 };
+enum { CRAWLING = 32, FROZEN = 64 };
 #define SECTOR 512
 #define SLOW_US 300000 /* a sync */
 
@@ -93,6 +94,10 @@ ssize_t write(int fd, const void *p, size_t len)
 static int sync_by(long call, int fd)
 {
 	if (has(fd, SLOW))
+		usleep(SLOW_US);
+	for (int i = 0; i < 5 && has(fd, CRAWLING); i++)
+		usleep(SLOW_US);
+	while (has(fd, FROZEN))
 		usleep(SLOW_US);
 	return fails(fd) ? -1 : (int)syscall(call, fd);
 }
