@@ -345,7 +345,8 @@ years: deps
 # Reference pages: their tables are filled from the tables of the code.  And the
 # chart installs the version that it comes with.
 CHART := deploy/helm/quorate/Chart.yaml
-PAGES = $(wildcard docs/reference/man/*.[0-9]) docs/reference/metrics.md docs/reference/log-events.md docs/reference/audit-events.md
+PAGES = $(wildcard docs/reference/man/*.[0-9]) docs/reference/metrics.md docs/reference/log-events.md docs/reference/audit-events.md \
+	docs/runbooks/health-checks.md
 
 .PHONY: docs docs-check
 docs: $(DOCGEN)

@@ -1,6 +1,8 @@
 #include "base/log_event.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -9,8 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/log_json.h"
+#include "base/metrics.h"
 
 static const char *const names[] = {"debug", "info", "warn", "error"};
 static const struct {
@@ -36,6 +40,7 @@ static struct cause {
 	struct tally written;
 	atomic_uint sources[LINES_MAX]; /* a hash for each line of the window */
 } causes[CAUSES_MAX];
+static atomic_uint_fast64_t dropped_ms;
 static enum log_level floor_level = LOG_INFO;
 static enum log_format line_format = LOG_TEXT;
 static const char *process_name = "quorate";
@@ -149,12 +154,31 @@ static size_t text_line(char out[LINE_SIZE], const struct log_line *l)
 	return n + strlen(end);
 }
 
-/* One write: lines of several threads do not mix. */
+/* Lines of several threads do not mix, because nearly each is one write.  A
+ * pipe with room takes PIPE_BUF bytes without waiting; without room, the line
+ * is dropped. */
 static void write_line(const char *line, size_t len)
 {
-	if (write(STDERR_FILENO, line, len) < 0) {
-		/* nowhere left to say so */
+	struct pollfd out = {.fd = STDERR_FILENO, .events = POLLOUT};
+
+	while (len > 0) {
+		ssize_t n = poll(&out, 1, 0) == 0
+				? -1
+				: write(out.fd, line, len < PIPE_BUF ? len : PIPE_BUF);
+
+		if (n <= 0) {
+			metric_inc(M_log_dropped);
+			atomic_store(&dropped_ms, clock_mono_ms());
+			return;
+		}
+		line += n;
+		len -= (size_t)n;
 	}
+}
+
+uint64_t log_dropped_ms(void)
+{
+	return atomic_load(&dropped_ms);
 }
 
 PRINTF_LIKE(4, 0)

@@ -6,6 +6,8 @@
 #ifndef QUORATE_BASE_LOG_EVENT_H
 #define QUORATE_BASE_LOG_EVENT_H
 
+#include <stdint.h>
+
 #include "base/err.h"
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
@@ -34,6 +36,9 @@ void log_event(enum event_name event, const char *fmt, ...) PRINTF_LIKE(2, 3);
  * contain text that a client chose; source, which names the client, may. */
 void log_event_by_cause(enum event_name event, const char *cause,
     const char *source, const char *fmt, ...) PRINTF_LIKE(4, 5);
+/* When standard error last refused a line, by clock_mono_ms; 0: never.  No
+ * caller waits for a reader. */
+uint64_t log_dropped_ms(void);
 /* Why the process exits at once: a plain line, or in JSON the event "ended".
  * Does not allocate. */
 void log_last_words(enum code rc, const char *why);

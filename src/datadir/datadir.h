@@ -55,6 +55,7 @@
 #define DATADIR_HEAD "node/head.json"    /* the newest by a majority */
 #define DATADIR_RELOG "node/relog.bin"   /* certificates to log again */
 #define DATADIR_JOURNAL "node/journal.bin" /* issued without a quorum */
+#define DATADIR_ISTIOD_TLS "node/istiod-tls.needed" /* empty: it was filled */
 #define DATADIR_RESTORE "node/restore.bin" /* an order under way */
 #define DATADIR_KEY_COPY "node/key-copy-%llu.bin" /* another node's */
 /* How far audit.file and audit.url have the log. */

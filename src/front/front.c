@@ -169,6 +169,17 @@ enum code front_set_endpoint_tls(struct front *f, enum front_profile profile,
 	    f->http, endpoint_protocols[profile], chain_pem, key_pem, e);
 }
 
+enum code front_probe(struct front *f, unsigned ms, struct err *e)
+{
+	bool open;
+
+	pthread_mutex_lock(&f->open_lock);
+	open = !f->draining && f->grpc_n > 0;
+	pthread_mutex_unlock(&f->open_lock);
+	return open ? http_probe(f->http, f->config.grpc_port, ms, e)
+		    : E_NOTFOUND;
+}
+
 void front_drain(struct front *f, unsigned drain_ms)
 {
 	pthread_mutex_lock(&f->open_lock);

@@ -112,6 +112,8 @@ struct front_member {
 	enum restorable restorable; /* RESTORABLE_KINDS: it was removed */
 	bool has_source; /* this node has a copy of its keys, which needs: */
 	struct key_source source;
+	bool has_promises; /* its release makes them */
+	struct promises promises;
 };
 
 struct json_t;
@@ -257,8 +259,14 @@ struct front_status {
 	/* How much of each message another node would give too.  0: the alarm
 	 * is about this node itself. */
 	size_t merge_key_len[64];
+	size_t cause_at[64]; /* after the words that say what it breaks */
 	size_t alarms_n;
 	bool issuing_alarm; /* one of them says why this node does not issue */
+	struct front_blocked {
+		char cluster[CA_NAME_MAX + 1];
+		uint64_t since_ms;
+	} blocked[FRONT_CHANGED_MAX];
+	size_t blocked_n;
 	struct history history;
 	char crl_warning[400], ztunnel_warning[300]; /* may be empty */
 	struct front_poll polls[CA_ENDPOINTS_MAX]; /* unused ones have no name */
@@ -396,6 +404,9 @@ struct front_ops {
 	/* This node's clock is wrong, as far as it knows: whether a token has
 	 * expired is not for it to say.  Any thread. */
 	bool (*clock_off)(void *ctx);
+	/* E_UNAVAILABLE, with the cause, if the loop stands still.  Any thread;
+	 * may be NULL. */
+	enum code (*turns)(void *ctx, struct err *e);
 	/* E_OK, or the reason this node is not ready, one per line. */
 	enum code (*ready)(void *ctx, struct buf *why);
 	/* Somebody waits for front_trust: from now on it is due whenever roots
@@ -477,5 +488,11 @@ enum code front_trust(struct front *f, struct span roots, struct span crls,
 void front_drain(struct front *f, unsigned drain_ms);
 /* Drains f, unless that is done, and frees it.  No other thread may use f. */
 void front_stop(struct front *f, unsigned drain_ms);
+
+/* http_probe of the gRPC port.  E_NOTFOUND: it is not open.  Any thread. */
+enum code front_probe(struct front *f, unsigned ms, struct err *e) MUST_CHECK;
+/* The verdict of GET /v1/status, from its parts.  It takes deny_rules. */
+bool front_is_healthy(const struct front_status *s, const struct ca_view *v,
+    struct json_t *deny_rules);
 
 #endif

@@ -18,9 +18,12 @@ static void on_seen(void *arg, const json_t *object, bool gone)
 	    json_object_get(object, "metadata"), "resourceVersion"));
 
 	/* A watch of the previous namespace runs until its timeout. */
-	if (ns != NULL && strcmp(ns, t->ns) == 0)
-		snprintf(t->seen, sizeof(t->seen), "%s",
-		    gone || version == NULL ? "" : version);
+	if (ns == NULL || strcmp(ns, t->ns) != 0)
+		return;
+	snprintf(t->seen, sizeof(t->seen), "%s",
+	    gone || version == NULL ? "" : version);
+	if (gone) /* the answer to a write says whether it is back */
+		t->secret.next_ms = 0;
 }
 
 static void ignore(void *arg)
@@ -93,6 +96,12 @@ bool istiod_tls_is_wanted(const struct istiod_tls *t)
 
 const char *istiod_tls_refusal(const struct istiod_tls *t)
 {
+	if (t->secret.body.len > 0 && t->secret.absent &&
+	    (t->needed || t->secret.there))
+		return "it was deleted, so istiod fails when it restarts or "
+		       "its "
+		       "certificate expires; create it again, or set the chart "
+		       "value istiod=false if this cluster needs none";
 	return istiod_tls_is_wanted(t) ? t->secret.why : "";
 }
 

@@ -14,6 +14,7 @@ struct istiod_tls {
 	char secrets[100];           /* the path of that namespace's Secrets */
 	char seen[KEPT_VERSION_MAX]; /* not yet compared with ours; "": none */
 	uint64_t repaired_ms;        /* when the last repair began */
+	bool needed;                 /* an earlier process has filled it */
 	uint64_t pause_ms;           /* from then until the next may */
 };
 

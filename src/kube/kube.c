@@ -68,14 +68,14 @@ struct kube {
 	struct buf hosts;        /* for others */
 	struct buf serving_body; /* empty: nothing new */
 	char serving_ns[64];
-	bool serving_withdrawn;
+	bool serving_withdrawn, serving_needed, serving_written;
 	bool stop, has_news;
 	struct answer *answers; /* the last one first */
 	struct question *questions;
 	uint64_t current;
 	struct buf lacking[CONTENTS]; /* as of current */
 	bool has_crls;                /* those of wanted_age */
-	bool is_up, rests;
+	bool is_up, rests, awaits_migration;
 	char alarm[400], others_alarm[400], serving_alarm[400];
 	/* The thread's: */
 	struct kube_age age; /* of what objects has */
@@ -119,9 +119,7 @@ static const char *serving_alarm(const struct kube *k)
 {
 	if (istiod_tls_is_wanted(&k->serving) &&
 	    objects_were_restored(k->objects) && withholds_serving(k))
-		return "another program wrote the ConfigMaps "
-		       "istio-ca-root-cert; delete them if they were restored "
-		       "from a backup";
+		return OBJECTS_RESTORED;
 	return istiod_tls_refusal(&k->serving);
 }
 
@@ -158,6 +156,9 @@ static void tell(struct kube *k, const struct err *e)
 	snprintf(k->others_alarm, sizeof(k->others_alarm), "%s",
 	    k->others != NULL && !k->rests ? others_alarm(k->others) : "");
 	snprintf(k->serving_alarm, sizeof(k->serving_alarm), "%s", serving);
+	k->awaits_migration =
+	    e->code == E_OK && objects_await_migration(k->objects);
+	k->serving_written = k->serving.secret.there;
 	k->is_up = api_is_up(k->api);
 	/* It did not speak for the CRLs that are only now being written. */
 	if (k->withheld && !objects_withhold_crls(k->objects))
@@ -238,6 +239,7 @@ static void turn_serving(struct kube *k)
 	pthread_mutex_lock(&k->lock);
 	rests = k->rests;
 	withdrawn = k->serving_withdrawn;
+	k->serving.needed = k->serving_needed;
 	body = k->serving_body;
 	buf_init(&k->serving_body);
 	memcpy(ns, k->serving_ns, sizeof(ns));
@@ -493,10 +495,21 @@ enum code kube_serving(
 	buf_free(&k->serving_body);
 	k->serving_body = body;
 	k->serving_withdrawn = false;
+	k->serving_needed = s->needed;
 	snprintf(k->serving_ns, sizeof(k->serving_ns), "%s", s->ns);
 	pthread_mutex_unlock(&k->lock);
 	wake(k);
 	return E_OK;
+}
+
+bool kube_serving_was_written(struct kube *k)
+{
+	bool written;
+
+	pthread_mutex_lock(&k->lock);
+	written = k->serving_written;
+	pthread_mutex_unlock(&k->lock);
+	return written;
 }
 
 void kube_serving_withdraw(struct kube *k)
@@ -533,6 +546,16 @@ static bool read_alarm(
 bool kube_alarm(struct kube *k, char *why, size_t size)
 {
 	return read_alarm(k, k->alarm, why, size);
+}
+
+bool kube_awaits_migration(struct kube *k)
+{
+	bool awaits;
+
+	pthread_mutex_lock(&k->lock);
+	awaits = k->awaits_migration;
+	pthread_mutex_unlock(&k->lock);
+	return awaits;
 }
 
 bool kube_others_alarm(struct kube *k, char *why, size_t size)

@@ -107,9 +107,11 @@ enum code kube_find(struct kube *k, const struct kube_neighbour *n,
 struct kube_serving {
 	const char *ns;
 	struct span chain, key, roots;
+	bool needed; /* it was filled before, so its absence is a fault */
 };
 enum code kube_serving(
     struct kube *k, const struct kube_serving *s, struct err *e) MUST_CHECK;
+bool kube_serving_was_written(struct kube *k); /* by this process */
 /* The Secret is left alone until the next kube_serving. */
 void kube_serving_withdraw(struct kube *k);
 /* Does something keep it from being written? */
@@ -156,6 +158,7 @@ void kube_others(struct kube *k, struct span hosts);
 void kube_rest(struct kube *k, bool rests);
 /* Is something to be told to operators?  Then what.  Any thread. */
 bool kube_alarm(struct kube *k, char *why, size_t size);
+bool kube_awaits_migration(struct kube *k); /* objects_await_migration */
 /* The same for kube_others, on which roots and CRLs do not depend. */
 bool kube_others_alarm(struct kube *k, char *why, size_t size);
 

@@ -22,6 +22,8 @@
 #define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */
 #define CRL_SUM "quorate.io/crl-sum"     /* another: objects->crl_sum */
 #define RESTORED "quorate.io/restored"   /* another: objects_were_restored */
+#define ROOTS_SUM "quorate.io/roots-sum" /* another: of the roots we wrote */
+#define SUM_ROOM 17
 #define OTHER_NODE "another node"
 /* A namespace's admission webhook can take 30 s to fail. */
 #define ASKED_REFUSED_MAX 8
@@ -118,13 +120,45 @@ static const char *manager(const json_t *metadata, enum kind kind, bool us)
 	return NULL;
 }
 
+static const char *annotation(const json_t *metadata, const char *name)
+{
+	return json_string_value(
+	    json_object_get(json_object_get(metadata, "annotations"), name));
+}
+
+static uint64_t sum_of(struct span pem)
+{
+	uint8_t sum[SHA256_LEN];
+
+	sha256_of(sum, pem);
+	return get_u64be(sum);
+}
+
+static const char *sum_text(char out[SUM_ROOM], uint64_t sum)
+{
+	snprintf(out, SUM_ROOM, "%016llx", (unsigned long long)sum);
+	return out;
+}
+
+/* A backup may lose the field managers, but keeps the annotations.  Roots that
+ * another CA has written since then have another sum. */
+static bool has_our_roots(const json_t *object, const char *roots)
+{
+	const char *said =
+	    annotation(json_object_get(object, "metadata"), ROOTS_SUM);
+	char sum[SUM_ROOM];
+
+	return said != NULL && roots != NULL &&
+	       strcmp(said, sum_text(sum, sum_of(span_str(roots)))) == 0;
+}
+
 /* Whose is this object?  NULL: it is not there.  by: its other manager. */
 static void set_owner(struct objects *o, struct place *p, enum kind kind,
     const json_t *object, const char *by)
 {
 	struct copy *c = &p->copies[kind];
-	bool was_ours = incumbent_was_ours(object);
 	const char *roots = roots_in(object, kind);
+	bool was_ours = incumbent_was_ours(object);
 
 	if (!object_kinds[kind].is_istio_s ||
 	    (kind < MAPS) == (p->name[0] == '\0'))
@@ -140,6 +174,7 @@ static void set_owner(struct objects *o, struct place *p, enum kind kind,
 				    kind, true) != NULL);
 	c->foreign = object != NULL && !was_ours && by != NULL;
 	if (kind != CRL_MAP) {
+		c->restored = has_our_roots(object, roots);
 		buf_free(&p->roots);
 		if (c->foreign && roots != NULL &&
 		    !o->incumbents[ROOT_MAP].gone)
@@ -272,12 +307,6 @@ static void copies_begun(void *arg)
 
 	for (size_t i = 0; i < f->o->n; i++)
 		f->o->places[i].copies[f->kind].found = false;
-}
-
-static const char *annotation(const json_t *metadata, const char *name)
-{
-	return json_string_value(
-	    json_object_get(json_object_get(metadata, "annotations"), name));
 }
 
 /* INDEX, or INDEX.CORPORATE. */
@@ -458,12 +487,12 @@ static void on_put(void *arg, const struct api_answer *a)
 
 /* Every node with these CRLs writes the same number, so a second write of them
  * still changes nothing. */
-static bool annotate(json_t *body, const struct objects *o)
+static bool annotate_crls(json_t *body, const struct objects *o)
 {
 	const struct kube_age *age = &o->age;
-	char text[48], sum[17];
+	char text[48], sum[SUM_ROOM];
 
-	snprintf(sum, sizeof(sum), "%016llx", (unsigned long long)o->crl_sum);
+	sum_text(sum, o->crl_sum);
 	snprintf(text, sizeof(text), "%llu.%llu",
 	    (unsigned long long)age->crl_index,
 	    (unsigned long long)age->unlogged);
@@ -475,6 +504,18 @@ static bool annotate(json_t *body, const struct objects *o)
 		   json_pack("{s:s, s:s*, s:s*}", CRL_INDEX, text, CRL_SUM,
 		       age->unlogged != 0 ? sum : NULL, RESTORED,
 		       o->marks_restore ? "true" : NULL)) == 0;
+}
+
+static bool annotate(json_t *body, const struct objects *o, enum kind kind)
+{
+	char sum[SUM_ROOM];
+
+	if (kind == CRL_MAP)
+		return annotate_crls(body, o);
+	sum_text(sum, sum_of(buf_span(&o->pem[CONTENT_ROOTS])));
+	return !object_kinds[kind].is_istio_s ||
+	       json_object_set_new(json_object_get(body, "metadata"),
+		   "annotations", json_pack("{s:s}", ROOTS_SUM, sum)) == 0;
 }
 
 static bool render(struct objects *o, enum kind kind)
@@ -500,7 +541,7 @@ static bool render(struct objects *o, enum kind kind)
 		      "name", object_kinds[kind].name, "labels",
 		      "istio.io/config", "true", "data", object_kinds[kind].key,
 		      (const char *)pem->p, pem->len);
-	text = body == NULL || (kind == CRL_MAP && !annotate(body, o))
+	text = body == NULL || !annotate(body, o, kind)
 		   ? NULL
 		   : json_dumps(body, JSON_COMPACT);
 	json_decref(body);
@@ -633,14 +674,6 @@ void objects_tick(struct objects *o)
 }
 
 /* ---- What is wanted ---- */
-
-static uint64_t sum_of(struct span pem)
-{
-	uint8_t sum[SHA256_LEN];
-
-	sha256_of(sum, pem);
-	return get_u64be(sum);
-}
 
 enum code objects_want(
     struct objects *o, const struct span pem[CONTENTS], struct err *e)

@@ -49,6 +49,9 @@ void objects_moving(struct objects *o, bool moving);
 void objects_tick(struct objects *o);
 /* Were CRLs of ours found under another manager, also by an earlier process? */
 bool objects_were_restored(const struct objects *o);
+#define OBJECTS_RESTORED                                                       \
+	"another program wrote the ConfigMaps istio-ca-root-cert; delete "     \
+	"them if they were restored from a backup"
 /* Is all as it is to be?  Namespaces that keep refusing what another one has
  * accepted do not count. */
 bool objects_are_current(const struct objects *o);
@@ -58,6 +61,8 @@ bool objects_have_crls(const struct objects *o);
 size_t objects_behind(const struct objects *o); /* how many are not */
 /* Is something to be told to operators?  Then what. */
 bool objects_alarm(const struct objects *o, char *why, size_t size);
+/* Does that alarm only say that the mesh still has another CA? */
+bool objects_await_migration(const struct objects *o);
 /* The alarm about namespaces that keep refusing; "": there are none. */
 void objects_refusals(const struct objects *o, char *why, size_t size);
 /* Are the CRLs held back for the incumbent's sake? */

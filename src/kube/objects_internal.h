@@ -28,11 +28,12 @@ struct copy {
 	char doubted[40]; /* written under our name, but not by us; "": none */
 	bool found;       /* in the list that is being read */
 	bool due, asked;
-	bool touched; /* by somebody, while it is asked */
-	bool kept;    /* by the incumbent: never written by us */
-	bool ours;    /* we wrote its content last */
-	bool foreign; /* another program did, and we never have */
-	bool refused; /* for long enough that nothing waits for it */
+	bool touched;  /* by somebody, while it is asked */
+	bool kept;     /* by the incumbent: never written by us */
+	bool ours;     /* we wrote its content last */
+	bool foreign;  /* another program did, and we never have */
+	bool restored; /* foreign, but with roots that a node had written */
+	bool refused;  /* for long enough that nothing waits for it */
 	unsigned failures, contests;
 	unsigned refusals; /* in a row */
 	uint64_t retry_ms, contested_ms;

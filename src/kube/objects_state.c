@@ -35,6 +35,20 @@ static bool keeps_roots(const struct objects *o)
 	return incumbent_is_there(&o->incumbents[ROOT_MAP]);
 }
 
+static const struct copy *roots_of(const struct objects *o, size_t place)
+{
+	return &o->places[place].copies[place == 0 ? ISTIO_BUNDLE : ROOT_MAP];
+}
+
+/* Is the incumbent only this trust domain's own writing, back from a backup? */
+static bool is_own_backup(const struct objects *o)
+{
+	for (size_t i = 0; i < o->n; i++)
+		if (roots_of(o, i)->kept && !roots_of(o, i)->restored)
+			return false;
+	return objects_are_listed(o) && (o->flaws & KUBE_NOT_OURS) == 0;
+}
+
 /* Workloads connect across namespaces, so a flaw in one counts for all. */
 void objects_judge_roots(struct objects *o, uint64_t now_ms)
 {
@@ -47,13 +61,15 @@ void objects_judge_roots(struct objects *o, uint64_t now_ms)
 	for (size_t i = 0; i < o->n && o->judge != NULL; i++) {
 		const struct place *p = &o->places[i];
 
-		if (!p->copies[i == 0 ? ISTIO_BUNDLE : ROOT_MAP].kept ||
+		if (!roots_of(o, i)->kept ||
 		    (last != NULL &&
 			span_eq(buf_span(last), buf_span(&p->roots))))
 			continue;
 		last = &p->roots;
 		o->flaws |= o->judge(o->judge_ctx, buf_span(last));
 	}
+	if (is_own_backup(o))
+		objects_take(o);
 }
 
 static bool roots_have(const struct objects *o, enum kube_flaw flaw)
@@ -366,6 +382,19 @@ static bool has_our_crls(const struct objects *o)
 	return false;
 }
 
+/* A backup from before release 1.4 does not show whose the roots are. */
+static bool restore_withholds_roots(const struct objects *o)
+{
+	if (!objects_were_restored(o) || !keeps_roots(o))
+		return false;
+	for (size_t i = 1; i < o->n; i++)
+		if (o->places[i].scope == SCOPE_SELECTED &&
+		    !o->places[i].ending &&
+		    o->places[i].copies[ROOT_MAP].seen[0] == '\0')
+			return true;
+	return false;
+}
+
 static const char *incumbent_trouble(const struct objects *o)
 {
 	if (roots_have(o, KUBE_OUTDATED))
@@ -409,11 +438,21 @@ static const char *trouble(const struct objects *o)
 		return "no namespace is selected for the ConfigMaps that "
 		       "sidecars need: check kubernetes.namespace_selectors "
 		       "and kubernetes.exclude_namespaces";
+	if (!o->rests && restore_withholds_roots(o))
+		return "some namespaces lack the ConfigMap istio-ca-root-cert, "
+		       "because " OBJECTS_RESTORED;
 	if (!o->rests && incumbent_trouble(o) != NULL)
 		return incumbent_trouble(o);
 	return o->rival_ms != 0 && clock_mono_ms() - o->rival_ms <= CONTEST_MS
 		   ? o->rival
 		   : NULL;
+}
+
+bool objects_await_migration(const struct objects *o)
+{
+	return trouble(o) != NULL && trouble(o) == incumbent_trouble(o) &&
+	       !roots_have(o, KUBE_OUTDATED) &&
+	       !(roots_have(o, KUBE_NO_CRL) && has_our_crls(o));
 }
 
 bool objects_alarm(const struct objects *o, char *why, size_t size)

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/network.h"
 #include "base/thread.h"
 
 #define READ_MAX (256U << 10) /* from one connection before the next's turn */
@@ -129,8 +130,18 @@ static void conn_accept(struct inlet *in)
 /* ---- Frames ---- */
 
 /* It showed that peer's key: any other connection of his is an old one. */
-static void conn_known(struct inlet *in, struct conn *c, uint64_t peer)
+static void conn_known(
+    struct inlet *in, struct conn *c, uint64_t peer, uint64_t boot)
 {
+	struct sockaddr_storage from = {0};
+	socklen_t len = sizeof(from);
+	char host[TWINS_HOST_ROOM];
+
+	if (in->channel == MESH_MESSAGES &&
+	    getpeername(c->fd, (struct sockaddr *)&from, &len) == 0) {
+		address_unmap(&from);
+		mesh_connected(in->mesh, peer, boot, address_text(&from, host));
+	}
 	for (size_t i = 0; i < in->conns_n; i++)
 		if (in->conns[i].peer == peer)
 			conn_close(&in->conns[i]);
@@ -162,12 +173,13 @@ static bool frame_begin(struct inlet *in, struct conn *c)
 
 static void frame_end(struct inlet *in, struct conn *c)
 {
-	uint64_t from = mesh_open(in, span_of(c->frame, c->frame_len));
+	uint64_t boot = 0;
+	uint64_t from = mesh_open(in, span_of(c->frame, c->frame_len), &boot);
 
 	free(c->frame);
 	c->frame = NULL;
 	if (c->peer == 0 && from != 0)
-		conn_known(in, c, from);
+		conn_known(in, c, from, boot);
 	if (c->peer != 0)
 		c->until_ms = 0;
 }

@@ -1,7 +1,7 @@
 /* internal.h -- what the files of the mesh share.
  *
- * The owner is the thread that calls mesh.h.  It alone writes peers, links and
- * the send counter.  mesh.lock guards what the receiver threads and nng's
+ * The owner is the thread that calls mesh.h.  It alone writes peers and links,
+ * under mesh.sending, which a thread also holds while it sends.  mesh.lock guards what the receiver threads and nng's
  * callbacks touch: it is held for short copies only, and never across a call
  * into nng, whose own locks may be held when a callback asks for it. */
 #ifndef QUORATE_MESH_INTERNAL_H
@@ -70,6 +70,7 @@ struct lane {
 	uint64_t up_ms;
 	uint64_t busy_until_ms; /* a long frame may still be on its way */
 	char fault[MESH_FAULT_ROOM];
+	char reached[MESH_REACHED_ROOM];
 	bool doubted; /* fault is about a connection that did not last */
 	bool shown; /* our key, since it is up */
 	struct frame queue[MESH_SEND_MESSAGES];
@@ -94,6 +95,7 @@ struct peer {
 	bool former;
 	uint64_t heard_ms;
 	struct mesh_note note;
+	struct twins twins;
 	struct window windows[MESH_CHANNELS];
 	struct queued {
 		size_t count, bytes;
@@ -136,13 +138,14 @@ struct inlet {
 };
 
 struct mesh {
+	pthread_mutex_t sending; /* taken before lock */
 	pthread_mutex_t lock;
 	int event_fd;
 	struct seal_self self;  /* constant */
 	uint64_t self_id, boot; /* constant */
 	size_t payload_max[MESH_CHANNELS], queue_count, queue_bytes;
 	struct link *links; /* the owner's */
-	uint64_t counter;
+	uint64_t counter;   /* under sending */
 	struct inlet inlets[MESH_CHANNELS];
 	/* under lock; the owner reads peers without: */
 	struct peer *peers[MESH_PEERS_MAX];
@@ -183,8 +186,11 @@ void mesh_inlet_stop(struct inlet *in);
 /* ---- receive.c: the inlets' threads ---- */
 
 /* Open a frame and queue it.  The peer whose key it shows; 0: nobody's, a
- * former peer's, or what was heard before. */
-uint64_t mesh_open(struct inlet *in, struct span sealed);
+ * former peer's, or what was heard before.  *boot: of its process. */
+uint64_t mesh_open(struct inlet *in, struct span sealed, uint64_t *boot);
+/* A new connection has shown that peer's key. */
+void mesh_connected(
+    struct mesh *m, uint64_t peer, uint64_t boot, const char *host);
 bool mesh_knows(struct mesh *m, uint64_t peer);
 /* Count it, and say so now and then. */
 void mesh_reject(struct mesh *m, uint64_t claimed, const char *why);

@@ -295,6 +295,8 @@ static void work_done(struct lane *lane)
 	pthread_mutex_lock(&m->lock);
 	if (!lane->closing) {
 		lane->up = true;
+		text_fit(lane->reached, sizeof(lane->reached), "%s",
+		    lane->route.target);
 		lane->shown = false;
 		lane->fell = lane->told_gone = false;
 		lane->receiving = true;

@@ -86,6 +86,7 @@ static struct mesh *mesh_new(const struct mesh_config *c)
 		free(m);
 		return NULL;
 	}
+	pthread_mutex_init(&m->sending, NULL);
 	return m;
 }
 
@@ -160,6 +161,7 @@ void mesh_stop(struct mesh *m)
 	if (m->event_fd >= 0)
 		close(m->event_fd);
 	pthread_mutex_destroy(&m->lock);
+	pthread_mutex_destroy(&m->sending);
 	sodium_memzero(&m->self, sizeof(m->self));
 	free(m);
 }
@@ -268,19 +270,30 @@ static enum code peer_set(struct mesh *m, uint64_t id,
 enum code mesh_peer_set(struct mesh *m, uint64_t id,
     const uint8_t public[MESH_KEY_LEN], struct span address, struct err *e)
 {
-	return peer_set(m, id, public, address, false, e);
+	enum code rc;
+
+	pthread_mutex_lock(&m->sending);
+	rc = peer_set(m, id, public, address, false, e);
+	pthread_mutex_unlock(&m->sending);
+	return rc;
 }
 
 enum code mesh_former_set(struct mesh *m, uint64_t id,
     const uint8_t public[MESH_KEY_LEN], struct span address, struct err *e)
 {
-	return peer_set(m, id, public, address, true, e);
+	enum code rc;
+
+	pthread_mutex_lock(&m->sending);
+	rc = peer_set(m, id, public, address, true, e);
+	pthread_mutex_unlock(&m->sending);
+	return rc;
 }
 
 void mesh_peer_remove(struct mesh *m, uint64_t id)
 {
 	struct peer *p = NULL;
 
+	pthread_mutex_lock(&m->sending);
 	pthread_mutex_lock(&m->lock);
 	for (size_t i = 0; i < m->peers_n && p == NULL; i++)
 		if (m->peers[i]->id == id) {
@@ -288,6 +301,7 @@ void mesh_peer_remove(struct mesh *m, uint64_t id)
 			m->peers[i] = m->peers[--m->peers_n];
 		}
 	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_unlock(&m->sending);
 	if (p == NULL)
 		return;
 	mesh_link_close(p->link);
@@ -358,8 +372,11 @@ static enum code send_to(
 enum code mesh_send(
     struct mesh *m, uint64_t to, enum mesh_channel channel, struct span payload)
 {
-	enum code rc = send_to(m, to, channel, payload);
+	enum code rc;
 
+	pthread_mutex_lock(&m->sending);
+	rc = send_to(m, to, channel, payload);
+	pthread_mutex_unlock(&m->sending);
 	metric_inc(rc == E_OK ? M_mesh_sent : M_mesh_dropped);
 	pthread_mutex_lock(&m->lock);
 	if (rc == E_OK)
@@ -438,8 +455,10 @@ static void greet(struct mesh *m, uint64_t peer, enum mesh_channel channel)
 	const struct peer *p = mesh_peer_find(m, peer);
 	uint64_t heard_ms;
 
+	pthread_mutex_lock(&m->sending);
 	if (p != NULL && p->link != NULL)
 		(void)show_key(m, p, channel, &heard_ms);
+	pthread_mutex_unlock(&m->sending);
 }
 
 bool mesh_receive(struct mesh *m, struct mesh_event *out)
@@ -478,6 +497,10 @@ bool mesh_peer_status(struct mesh *m, uint64_t id, struct mesh_peer_status *out)
 	if (p != NULL) {
 		out->heard_ms = p->heard_ms;
 		out->note = p->note;
+		out->twins = p->twins;
+		if (p->link != NULL)
+			memcpy(out->reached, p->link->lanes[MESH_MESSAGES].reached,
+			    sizeof(out->reached));
 		for (int c = 0; c < MESH_CHANNELS && p->link != NULL; c++)
 			out->connected[c] = p->link->lanes[c].up;
 		if (p->link != NULL)

@@ -9,13 +9,14 @@
  * receiver).  E_OK from mesh_send proves nothing.  A delivered payload was
  * sealed by the holder of the mesh key set for event.peer.
  *
- * Threads: one thread (the node loop) calls everything; only mesh_fd's
- * descriptor may be polled elsewhere.  nng does not live through fork: fork
+ * Threads: one thread (the node loop) calls everything; others may only call
+ * mesh_send and poll mesh_fd's descriptor.  nng does not live through fork: fork
  * before the first mesh_start of the process, never after. */
 #ifndef QUORATE_MESH_MESH_H
 #define QUORATE_MESH_MESH_H
 
 #include "base/buf.h"
+#include "mesh/twins.h"
 
 #define MESH_KEY_LEN 32 /* X25519, public and secret */
 #define MESH_PEERS_MAX 256
@@ -26,6 +27,7 @@
 #define MESH_CHUNK_MAX_DEFAULT (1U << 20)
 #define MESH_NOTE_MAX 64 /* bytes of a former peer's payload */
 #define MESH_FAULT_ROOM 400
+#define MESH_REACHED_ROOM 80
 #define MESH_QUEUE_COUNT_DEFAULT 4096U
 #define MESH_QUEUE_BYTES_DEFAULT (64U << 20)
 
@@ -122,6 +124,10 @@ struct mesh_peer_status {
 	struct mesh_note note; /* of a former peer */
 	/* The step at which our message channel to it fails, or empty. */
 	char fault[MESH_FAULT_ROOM];
+	/* The numeric "address:port" where that channel last came up; or empty.
+	 */
+	char reached[MESH_REACHED_ROOM];
+	struct twins twins;
 };
 /* False: no such peer. */
 bool mesh_peer_status(

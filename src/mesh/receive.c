@@ -162,7 +162,7 @@ static bool deliver(struct inlet *in, const struct seal_header *h,
 	return fresh && !former;
 }
 
-uint64_t mesh_open(struct inlet *in, struct span sealed)
+uint64_t mesh_open(struct inlet *in, struct span sealed, uint64_t *boot)
 {
 	struct mesh *m = in->mesh;
 	struct seal_header h = {0};
@@ -184,11 +184,23 @@ uint64_t mesh_open(struct inlet *in, struct span sealed)
 		item_free(it);
 	} else if (it != NULL) {
 		from = deliver(in, &h, &keys, it) ? h.from : 0;
+		*boot = h.boot;
 	} else {
 		metric_inc(M_mesh_dropped);
 	}
 	sodium_memzero(&keys, sizeof(keys));
 	return from;
+}
+
+void mesh_connected(
+    struct mesh *m, uint64_t peer, uint64_t boot, const char *host)
+{
+	struct peer *p;
+
+	pthread_mutex_lock(&m->lock);
+	if ((p = mesh_peer_find(m, peer)) != NULL)
+		twins_note(&p->twins, boot, host, clock_mono_ms());
+	pthread_mutex_unlock(&m->lock);
 }
 
 bool mesh_knows(struct mesh *m, uint64_t peer)

@@ -19,6 +19,8 @@
 #include "node/observe/ends.h"
 #include "node/observe/offline_report.h"
 #include "node/observe/own_address.h"
+#include "node/observe/own_promises.h"
+#include "node/observe/probes.h"
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
@@ -338,6 +340,10 @@ void duties_run(struct node *n)
 	offline_gauges(n);
 	unlisted_check(n);
 	publish_keep(n, &st);
+	offline_prepare(n);
+	probes_run(n);
+	if (own_promises_watch(n))
+		n->next.status_ms = n->next.alarms_ms = 0;
 	report_history(n, &st);
 	report_publish(n, &st);
 }

@@ -28,6 +28,7 @@
 #include "node/observe/history_file.h"
 #include "node/observe/indexer.h"
 #include "node/observe/own_address.h"
+#include "node/observe/probes.h"
 #include "node/observe/report.h"
 #include "node/raft/apply.h"
 #include "node/raft/dead_leader.h"
@@ -67,7 +68,8 @@
 static void on_trace(void *ctx, const struct raft_trace *t)
 {
 	trace_step(ctx, t);
-	if (t->kind == RAFT_TRACE_CAMPAIGN)
+	/* A pre-vote begins no term, and repeats while a peer is down. */
+	if (t->kind == RAFT_TRACE_CAMPAIGN && t->state == RAFT_CANDIDATE)
 		metric_inc(M_elections);
 }
 
@@ -267,6 +269,7 @@ static void by_clock(struct node *n)
 	if (due(&n->next.status_ms, now,
 		n->clock.doubted ? NODE_DUTY_MS : NODE_STATUS_MS)) {
 		own_clock_watch(n); /* the status admits a jump */
+		alarm_gauge_set(n, due(&n->next.alarms_ms, now, ALARMS_MS));
 		talk_status(n);
 		hello_ask(n);
 		removed_run(n);
@@ -274,8 +277,6 @@ static void by_clock(struct node *n)
 	}
 	if (due(&n->next.duty_ms, now, NODE_DUTY_MS))
 		duties_run(n);
-	if (due(&n->next.alarms_ms, now, ALARMS_MS))
-		alarm_gauge_set(n);
 	if (due(&n->next.reader_check_ms, now, READER_CHECK_MS))
 		check_readers(n);
 }
@@ -492,7 +493,8 @@ static enum code start(struct node *n, struct err *e)
 	    (rc = istiod_start(n, e)) != E_OK ||
 	    (rc = outside_start(n, e)) != E_OK ||
 	    (rc = own_address_start(n, e)) != E_OK ||
-	    (rc = publish_start(n, e)) != E_OK)
+	    (rc = publish_start(n, e)) != E_OK ||
+	    (rc = probes_start(n, e)) != E_OK)
 		return rc;
 	report_start_age(n);
 	log_event(EV_started,

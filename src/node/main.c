@@ -166,6 +166,7 @@ static void take_signals(void)
 	sigaction(SIGTERM, &stop, NULL);
 	sigaction(SIGINT, &stop, NULL);
 	sigaction(SIGPIPE, &ignore, NULL);
+	sigaction(SIGXFSZ, &ignore, NULL); /* the write fails, with a cause */
 }
 
 static void ignore_stop_signals(void)

@@ -46,6 +46,7 @@
 #include "base/request_metrics.h"
 #include "datadir/sealed.h"
 #include "node/confine.h"
+#include "node/observe/probes.h"
 
 /* ---- What the front asks for ---- */
 
@@ -231,6 +232,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .lacking = publish_lacking,
 	    .deny_rules = deny_status,
 	    .clock_off = report_clock_off,
+	    .turns = probes_loop_turns,
 	    .ready = report_ready,
 	    .subscribed = publish_subscribed,
 	    .stale = is_stale,
@@ -333,6 +335,7 @@ enum code node_open(
 	n->shared.inbox_end = &n->shared.inbox;
 	pthread_mutex_init(&n->shared.lock, NULL);
 	pthread_mutex_init(&n->token_keys.lock, NULL);
+	pthread_mutex_init(&n->evidence.lock, NULL);
 	held_crls_init(&n->held_crls);
 	if (snprintf(n->dir, sizeof(n->dir), "%s", dir) >= (int)sizeof(n->dir))
 		rc = err_set(
@@ -350,6 +353,7 @@ void node_close(struct node *n)
 {
 	if (n == NULL)
 		return;
+	probes_stop(n);
 	kube_stop(n->kube);
 	remotes_stop(n);
 	publish_stop(n);
@@ -369,6 +373,7 @@ void node_close(struct node *n)
 	/* Only now, because the answers that came above may use it. */
 	if (n->front != NULL)
 		front_stop(n->front, 0);
+	probes_free(n);
 	deny_close(n);
 	recent_changes_free(&n->recent_changes);
 	token_keys_close(n);

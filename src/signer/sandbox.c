@@ -79,6 +79,8 @@ static const int allowed[] = {
     SCMP_SYS(clock_gettime), SCMP_SYS(gettimeofday), SCMP_SYS(getrandom),
     /* OpenSSL's locks, and its look for a fork */
     SCMP_SYS(futex), SCMP_SYS(getpid),
+    /* whether standard error takes a line */
+    SCMP_SYS(poll), SCMP_SYS(ppoll),
     /* being stopped and continued; the end */
     SCMP_SYS(restart_syscall), SCMP_SYS(rt_sigreturn), SCMP_SYS(exit),
     SCMP_SYS(exit_group)};

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -27,6 +28,7 @@
 #define HEAD_LEN (MAGIC_LEN + 4 + 8 + JOURNAL_KEY_LEN)
 #define FRAME_LEN(record_len) (HEAD_LEN + (size_t)(record_len) + 4)
 #define BUCKETS 65536
+#define SPARE ".spare"
 
 struct place {
 	uint64_t offset;
@@ -39,6 +41,7 @@ struct journal {
 	char path[PATH_MAX];
 	bool damaged;
 	bool named;            /* the file's name is durable */
+	int spare, dir;        /* from journal_prepare; -1: there is none */
 	uint64_t size, synced; /* bytes of the file */
 	struct buf batch;
 	size_t batch_n;       /* its places follow the synced ones */
@@ -259,6 +262,7 @@ static enum code open_file(
 		return err_nomem(e);
 	snprintf(j->path, sizeof(j->path), "%s", path);
 	pthread_mutex_init(&j->lock, NULL);
+	j->spare = j->dir = -1;
 	j->fd = open(path, (writes ? O_RDWR : O_RDONLY) | O_CLOEXEC);
 	if (j->fd >= 0)
 		rc = load(j, writes, e);
@@ -290,6 +294,10 @@ void journal_close(struct journal *j)
 		return;
 	if (j->fd >= 0)
 		close(j->fd);
+	if (j->spare >= 0)
+		close(j->spare);
+	if (j->dir >= 0)
+		close(j->dir);
 	pthread_mutex_destroy(&j->lock);
 	buf_free(&j->batch);
 	free(j->places);
@@ -322,12 +330,50 @@ enum code journal_append(struct journal *j, const uint8_t key[JOURNAL_KEY_LEN],
 	return rc;
 }
 
+enum code journal_prepare(struct journal *j, struct err *e)
+{
+	char path[PATH_MAX + sizeof(SPARE)];
+
+	snprintf(path, sizeof(path), "%s", j->path);
+	if (j->dir < 0)
+		j->dir =
+		    open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	snprintf(path, sizeof(path), "%s" SPARE, j->path);
+	if (j->dir >= 0 && j->fd < 0 && j->spare < 0)
+		j->spare =
+		    open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	return j->dir >= 0 && (j->fd >= 0 || j->spare >= 0)
+		   ? E_OK
+		   : failed(j, "prepare", e);
+}
+
+/* The journal's name exists only while it has records. */
+static int create(struct journal *j)
+{
+	char spare[PATH_MAX + sizeof(SPARE)];
+	int fd = j->spare;
+
+	snprintf(spare, sizeof(spare), "%s" SPARE, j->path);
+	j->spare = -1;
+	if (fd >= 0 && rename(spare, j->path) == 0)
+		return fd;
+	if (fd >= 0)
+		close(fd);
+	return open(j->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+}
+
+static enum code sync_name(struct journal *j, struct err *e)
+{
+	return j->dir >= 0 && fsync(j->dir) == 0 ? E_OK
+						 : fs_sync_parent(j->path, e);
+}
+
 static enum code write_batch(struct journal *j, struct err *e)
 {
 	enum code rc = buf_check(&j->batch, e);
 
 	if (rc == E_OK && j->fd < 0) {
-		int fd = open(j->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+		int fd = create(j);
 
 		if (fd < 0)
 			return failed(j, "create", e);
@@ -336,7 +382,7 @@ static enum code write_batch(struct journal *j, struct err *e)
 		pthread_mutex_unlock(&j->lock);
 	}
 	if (rc == E_OK && !j->named)
-		j->named = (rc = fs_sync_parent(j->path, e)) == E_OK;
+		j->named = (rc = sync_name(j, e)) == E_OK;
 	if (rc != E_OK)
 		return rc;
 	if (!write_at(j->fd, buf_span(&j->batch), j->size))

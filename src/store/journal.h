@@ -26,6 +26,11 @@ void journal_close(struct journal *j); /* NULL is fine */
  * more can be appended. */
 bool journal_is_damaged(const struct journal *j);
 
+/* Takes now the inode and the descriptors that the first record will need, as
+ * the file PATH.spare.  It costs nothing once it has succeeded.  Errors: E_IO.
+ */
+enum code journal_prepare(struct journal *j, struct err *e) MUST_CHECK;
+
 /* The record is durable after the next journal_sync.  key: random bytes by
  * which it is found.  Errors: E_INVAL for its size, E_CORRUPT, E_NOMEM. */
 enum code journal_append(struct journal *j, const uint8_t key[JOURNAL_KEY_LEN],

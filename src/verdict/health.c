@@ -82,7 +82,7 @@ static int quote_len(const struct verdict *v, const char *message)
 		len = (size_t)(link - message);
 	if (see != NULL && (size_t)(see - message) < len)
 		len = (size_t)(see - message);
-	if (message[len] == '\0')
+	if (message[len] == '\0' && message != (const char *)v->f->relayed.p)
 		v->told->quote = message;
 	return (int)len;
 }
@@ -308,6 +308,42 @@ static void judge_alarms(const struct verdict *v)
 	    f->alarms == 1 ? "s" : "");
 	put(v, "text", "%s", effects[f->worst.effect]);
 	follow_alarm(v);
+}
+
+/* ---- By the promises ---- */
+
+static void judge_layer(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	const struct health_promise *p = &f->failed;
+	bool offline = f->offline_since[0] != '\0';
+
+	judge(v, f->any_issues ? DEGRADED : DOWN,
+	    f->any_issues ? "Degraded" : "Not issuing", "node %llu (%s) %s: %s",
+	    p->node, p->cluster, promise_broken(p->kind), p->cause);
+	put(v, "layer", "%s", p->alarm->symbol);
+	put(v, "title", "%s %s", p->cluster, promise_broken(p->kind));
+	put(v, "text", "%s%s",
+	    !f->any_issues ? NO_NEW_PODS "."
+	    : p->alarm->effect == EFFECT_ACCEPTS
+		? "Proxies may accept certificates that you cannot revoke."
+		: "Some requests may get no certificate.",
+	    f->quorum && !offline ? "" : " There is no quorum.");
+	put(v, "next", "%s See %s.", p->alarm->action, p->alarm->runbook);
+}
+
+static void judge_unknown(const struct verdict *v)
+{
+	const struct health_promise *p = &v->f->unknown;
+
+	judge(v, DEGRADED, "Unknown",
+	    "it is not known whether node %llu (%s) works: %s", p->node,
+	    p->cluster, p->cause);
+	put(v, "title", "It is not known whether %s works", p->cluster);
+	put(v, "text", "Requests to that node may fail.");
+	put(v, "next",
+	    "If this lasts, ask that node with quorate status --server, and "
+	    "look at its log.");
 }
 
 static void judge_healthy(const struct verdict *v)
@@ -607,6 +643,8 @@ static void choose(const struct verdict *v)
 		judge_removed(v);
 	else if (f->expired[0] != '\0')
 		judge_expired(v);
+	else if (f->failed.alarm != NULL && f->worst.effect != EFFECT_REJECTS)
+		judge_layer(v);
 	else if (offline && f->issuing_why[0] != '\0')
 		judge_offline_idle(v);
 	else if (offline && f->suspended > 0)
@@ -631,6 +669,8 @@ static void choose(const struct verdict *v)
 		(has_cause(f, "tokens") ? judge_unproven : judge_unrenewed)(v);
 	else if (f->alarms > 0)
 		judge_alarms(v);
+	else if (f->unknown.node != 0)
+		judge_unknown(v);
 	else
 		judge_healthy(v);
 }
@@ -641,6 +681,7 @@ static json_t *verdict_of(const json_t *status, struct health_told *told)
 	const struct verdict v = {&f, json_object(), told};
 	bool ok = health_facts_read(&f, status);
 
+	json_set(v.o, "layer", json_null());
 	if (ok)
 		choose(&v);
 	health_facts_free(&f);

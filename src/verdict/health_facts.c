@@ -26,6 +26,12 @@ static json_int_t number(const json_t *o, const char *name)
 	return json_integer_value(json_object_get(o, name));
 }
 
+static const json_t *promise_of(const json_t *m, enum promise_kind kind)
+{
+	return json_object_get(
+	    json_object_get(m, "promises"), promise_name(kind));
+}
+
 /* ---- Members ---- */
 
 static bool is_away(const json_t *m)
@@ -99,6 +105,9 @@ static bool read_members(struct health_facts *f, const json_t *members)
 		if (is_idle(m) && f->idle_why[0] == '\0') {
 			f->idle_why = says(m, "self") ? f->issuing_why
 						      : text(m, "issuing_why");
+			if (f->idle_why[0] == '\0')
+				f->idle_why = text(
+				    promise_of(m, PROMISE_issuance), "cause");
 			f->idle_why_node = (unsigned long long)number(m, "id");
 		}
 		f->any_issues |= says(m, "issuing");
@@ -129,6 +138,99 @@ static void read_alarms(struct health_facts *f, const json_t *status)
 			f->worst = (struct health_alarm){text(row, "message"),
 			    text(row, "action"), text(row, "runbook"), effect};
 	}
+}
+
+/* ---- Promises ---- */
+
+/* A thief writes what a suspended node says. */
+static bool is_believed(const json_t *m)
+{
+	return !has(m, "state", "removed") && !says(m, "suspended") &&
+	       !says(m, "shunned");
+}
+
+static bool is_silent(const json_t *status, const json_t *m)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "not_asked"), i, row)
+	{
+		if (number(row, "id") == number(m, "id"))
+			return !json_is_object(json_object_get(m, "promises"));
+	}
+	return false;
+}
+
+/* *other: the gravest that another node explains by an alarm. */
+static void read_member_promises(
+    struct health_facts *f, const json_t *m, struct health_promise *other)
+{
+	for (enum promise_kind k = 0; k < PROMISE_KINDS; k++) {
+		const json_t *p = promise_of(m, k);
+		const struct health_promise one = {
+		    (unsigned long long)number(m, "id"), text(m, "cluster"),
+		    text(p, "cause"), k, alarm_find(text(p, "reason"))};
+		bool explained = has(p, "kept", "no") && one.alarm != NULL;
+
+		if (p == NULL || has(p, "kept", "yes"))
+			continue;
+		if (explained && one.alarm->is_layer) {
+			if (alarm_outranks(one.alarm, f->failed.alarm))
+				f->failed = one;
+		} else if (explained) {
+			if (!says(m, "self") &&
+			    alarm_outranks(one.alarm, other->alarm))
+				*other = one;
+		} else if (says(m, "reachable") && f->unknown.node == 0) {
+			f->unknown = one;
+		}
+	}
+}
+
+/* The node that answered sees most alarms itself, and the command has those of
+ * each node that it reaches. */
+static bool relay(struct health_facts *f, const struct health_promise *other)
+{
+	if (other->alarm == NULL ||
+	    (f->alarms > 0 && other->alarm->effect <= f->worst.effect))
+		return true;
+	buf_printf(&f->relayed, "at node %llu (%s), %s", other->node,
+	    other->cluster, other->cause);
+	if (!buf_add_u8(&f->relayed, 0) || f->relayed.failed)
+		return false;
+	f->alarms++;
+	f->worst = (struct health_alarm){(const char *)f->relayed.p,
+	    other->alarm->action, other->alarm->runbook, other->alarm->effect};
+	return true;
+}
+
+static bool read_promises(struct health_facts *f, const json_t *status)
+{
+	struct health_promise other = {0};
+	const json_t *m;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		const json_t *proxies = promise_of(m, PROMISE_proxies);
+
+		if (!is_believed(m) && !says(m, "self"))
+			continue;
+		read_member_promises(f, m, &other);
+		if (is_silent(status, m))
+			f->unknown = (struct health_promise){
+			    (unsigned long long)number(m, "id"),
+			    text(m, "cluster"),
+			    "it did not answer this command, and its release "
+			    "tells the other nodes nothing",
+			    PROMISE_KINDS, NULL};
+		if (!says(m, "self") && !says(m, "witness") &&
+		    (is_silent(status, m) ||
+			(proxies != NULL && !has(proxies, "kept", "yes"))))
+			f->suspended_published = false;
+	}
+	return relay(f, &other);
 }
 
 bool health_has_corporate_anchor(const json_t *status)
@@ -280,12 +382,13 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	read_expiry(out, status);
 	read_held(out, status);
 	read_suspended(out, status);
-	return read_unrenewed(out, status) &&
+	return read_promises(out, status) && read_unrenewed(out, status) &&
 	       read_members(out, json_object_get(status, "members"));
 }
 
 void health_facts_free(struct health_facts *f)
 {
+	buf_free(&f->relayed);
 	buf_free(&f->unrenewed_needs);
 	buf_free(&f->away.names);
 	buf_free(&f->away.numbered);

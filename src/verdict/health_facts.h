@@ -20,6 +20,14 @@ struct health_alarm {
 	enum alarm_effect effect;
 };
 
+/* A promise that a member does not keep, or is not known to. */
+struct health_promise {
+	unsigned long long node; /* 0: there is none */
+	const char *cluster, *cause;
+	enum promise_kind kind;
+	const struct alarm_advice *alarm; /* that explains it; or NULL */
+};
+
 /* The texts borrow from the status, and are "" where it has none. */
 struct health_facts {
 	const char *trust_domain, *cluster, *issuing_why;
@@ -37,6 +45,10 @@ struct health_facts {
 	size_t alarms;
 	struct health_alarm
 	    worst; /* the first of those with the worst effect */
+	struct buf
+	    relayed; /* worst.message, if that is another node's promise */
+	struct health_promise failed;  /* because of a layer */
+	struct health_promise unknown; /* of a member that is reachable */
 	/* Something has expired without which proxies reject every peer. */
 	const char *expired, *expired_name, *expired_at;
 	/* Deny rules that outlast their blocks, and the first of them. */

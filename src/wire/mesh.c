@@ -186,6 +186,47 @@ static void link_fields(
 	field_u64(f, &w->rtt_ms, &p->rtt_ms);
 }
 
+#define PROMISES_MAX 32 /* a later release may make more */
+
+static void text_field(struct fields *f, ProtobufCBinaryData *w, char *p,
+    size_t max, const char *what)
+{
+	struct span text = f->reading ? SPAN_EMPTY : span_str(p);
+
+	field_name(f, w, &text, max, what);
+	if (f->reading && f->rc == E_OK)
+		(void)span_copy(p, max + 1, text);
+}
+
+static void promise_fields(
+    struct fields *f, Quorate__MeshPromise **at, struct promise *p)
+{
+	Quorate__MeshPromise *w =
+	    field_part(f, at, &quorate__mesh_promise__descriptor);
+
+	if (w == NULL)
+		return;
+	field_enum(f, &w->kept, &p->kept, KEPT_NOT_MADE, KEPT_UNKNOWN,
+	    "a promise in a state");
+	field_u64(f, &w->age_ms, &p->age_ms);
+	text_field(f, &w->alarm, p->alarm, PROMISE_ALARM_MAX, "alarm");
+	text_field(f, &w->cause, p->cause, PROMISE_CAUSE_MAX, "cause");
+}
+
+static void promises_fields(
+    struct fields *f, Quorate__MeshPromises **at, struct promises *p)
+{
+	Quorate__MeshPromises *w =
+	    field_part(f, at, &quorate__mesh_promises__descriptor);
+	size_t n = PROMISE_KINDS;
+
+	if (w == NULL)
+		return;
+	n = field_parts(f, &w->of, &w->n_of, &n, PROMISES_MAX, "promise");
+	for (size_t i = 0; i < n && i < PROMISE_KINDS && f->rc == E_OK; i++)
+		promise_fields(f, &w->of[i], &p->of[i]);
+}
+
 static void status_lists(
     struct fields *f, Quorate__MeshStatus *w, struct wire_status *p)
 {
@@ -215,6 +256,9 @@ static void status_lists(
 		field_bytes(
 		    f, &w->crl_published[i], &crls[i], CA_KEY_ID_LEN, "key id");
 	}
+	if (field_has(f, w->promises, p->promises))
+		promises_fields(f, &w->promises,
+		    field_room(f, &p->promises, 1, sizeof(*p->promises)));
 }
 
 static void status_fields(
@@ -407,6 +451,9 @@ static void mesh_fields(
 	case WIRE_HELLO: hello_fields(f, &w->hello, &p->u.hello); break;
 	case WIRE_CHUNK: chunk_fields(f, &w->chunk, &p->u.chunk); break;
 	case WIRE_ACK: ack_fields(f, &w->ack, &p->u.ack); break;
+	case WIRE_STALLED:
+		promises_fields(f, &w->stalled, &p->u.stalled);
+		break;
 	case WIRE_REMOVAL: removal_fields(f, &w->hello, &p->u.removal); break;
 	default: field_fault(f, "unknown peer message kind %d", (int)p->kind);
 	}

@@ -5,6 +5,7 @@
 #ifndef QUORATE_WIRE_WIRE_H
 #define QUORATE_WIRE_WIRE_H
 
+#include "base/promises.h"
 #include "ca/tlog/tlog.h"
 #include "raft.h"
 
@@ -86,6 +87,7 @@ enum wire_mesh_kind {
 	WIRE_HELLO = 3,
 	WIRE_CHUNK = 4,
 	WIRE_ACK = 5,
+	WIRE_STALLED = 7,   /* in place of a status, while the loop stands */
 	WIRE_REMOVAL = 100, /* no field of its own: it travels in a hello */
 };
 
@@ -143,6 +145,7 @@ struct wire_status {
 	struct span version; /* empty, and 0 in the next two: it runs 1.0 */
 	uint32_t level_max, level; /* supported; in force there */
 	const struct ca_confirmation *confirmation; /* or NULL */
+	const struct promises *promises;            /* or NULL */
 };
 
 struct wire_row {
@@ -183,6 +186,7 @@ struct wire_mesh {
 		struct wire_chunk chunk;
 		struct wire_ack ack;
 		struct wire_removal removal;
+		struct promises stalled;
 	} u;
 };
 enum code wire_mesh_decode(struct span in, struct wire_mesh *out,

@@ -337,6 +337,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorateDiskSlow", severity="warning", instance="east"}', value: 1}
 
+  - name: "A copy of a node runs beside it."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready, *east_age, *west_up, *west_ready, *west_age,
+      {series: 'quorate_healthy{job="quorate", instance="east"}', values: 1x4 0x25},
+      {series: 'quorate_healthy{job="quorate", instance="west"}', values: 1x30},
+    ]
+    promql_expr_test:
+      - {expr: *firing, eval_time: 15m, exp_samples: []}
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="QuorateNotHealthy", severity="warning"}', value: 1}
+
   - name: "Memory runs out."
     interval: 1m
     input_series: [

@@ -151,6 +151,7 @@ static const struct {
     {"wire_entry", "sighting8", entry_8, CA_SIGHTING},
     {"audit", "sighting8", entry_8, CA_SIGHTING},
     {"envelope", "envelope8", envelope_8, 0},
+    {"wire_mesh", "stalled", mesh, WIRE_STALLED},
 };
 
 /* Three small ones of each. */

@@ -75,6 +75,9 @@ check "the node refills it without waiting for its next periodic write" wait_for
 manifest=$ROOT/deploy/istio/istiod-tls.yaml
 check "the manifest can be synced over a Secret of another type" kube apply --server-side --force-conflicts --dry-run=server -f "$manifest"
 must "that Secret is deleted" kube delete secret istiod-tls
+check "an alarm says so" wait_for 20 alarms east 'istiod-tls.*was deleted'
+must "the node restarts without the Secret" eval 'node_stop east && node_start east'
+check "the node still misses it" wait_for 20 alarms east 'istiod-tls.*was deleted'
 must "the manifest without data is synced" kube apply -f "$manifest"
 must "the node fills it" wait_for 10 is_filled
 check "a client-side sync keeps the certificate" sync_gives "$manifest" '.data["tls.crt"] | length > 0' apply
@@ -150,6 +153,14 @@ kubectl --context east get configmaps --all-namespaces --selector istio.io/confi
 must "its ConfigMaps are restored from an export" kubectl --context east replace --force -f "$T/export.yaml"
 must "with an empty Secret" kube replace --force -f "$manifest"
 must "the node starts" node_start east
+check "the node adopts them, and fills the Secret" wait_for 20 is_filled
+
+must "the node stops again" node_stop east
+kubectl --context east get configmaps --all-namespaces --selector istio.io/config -o json |
+	jq 'del(.items[].metadata.annotations["quorate.io/roots-sum"])' >"$T/export.yaml"
+must "ConfigMaps that release 1.3 wrote are restored" kubectl --context east replace --force -f "$T/export.yaml"
+must "with an empty Secret again" kube replace --force -f "$manifest"
+must "the node starts once more" node_start east
 check "an alarm says why the Secret stays empty" wait_for 20 alarms east 'istiod-tls.*another program.*delete'
 check "it pages too" wait_for 5 pages
 must "the node restarts" eval 'node_stop east && node_start east'

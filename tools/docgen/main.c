@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/alarms.h"
 #include "base/log_event.h"
 #include "cli/help.h"
 #include "config/config.h"
@@ -176,6 +177,19 @@ static void md_audit(void)
 	putchar('\n');
 }
 
+static void md_layers(void)
+{
+	puts("\n| layer | action |\n|---|---|");
+	for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
+		const struct alarm_advice *a = alarm_advice(kind);
+
+		if (a->is_layer)
+			printf("| [`%s`](%s) | %s |\n", a->symbol,
+			    strrchr(a->runbook, '/') + 1, a->action);
+	}
+	putchar('\n');
+}
+
 /* ---- A page ---- */
 
 static const struct table {
@@ -189,6 +203,7 @@ static const struct table {
     {"metrics", md_metrics},
     {"events", md_events},
     {"audit", md_audit},
+    {"layers", md_layers},
 };
 
 /* The table that a line names after that mark, or NULL. */

@@ -124,6 +124,20 @@ static void add_alarms(json_t *status, json_t *keys, const json_t *other)
 	}
 }
 
+static json_t *own_promises(const json_t *status)
+{
+	json_t *m;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		if (number_of(m, "id") == number_of(status, "id"))
+			return json_object_get(m, "promises");
+	}
+	return NULL;
+}
+
+/* What a node says of itself is newer than what its peer has heard. */
 static void add_reason(json_t *status, const json_t *other)
 {
 	json_t *m;
@@ -131,10 +145,12 @@ static void add_reason(json_t *status, const json_t *other)
 
 	json_array_foreach(json_object_get(status, "members"), i, m)
 	{
-		if (other != NULL &&
-		    number_of(m, "id") == number_of(other, "id"))
-			(void)json_object_set(m, "issuing_why",
-			    json_object_get(other, "issuing_why"));
+		if (other == NULL ||
+		    number_of(m, "id") != number_of(other, "id"))
+			continue;
+		(void)json_object_set(
+		    m, "issuing_why", json_object_get(other, "issuing_why"));
+		(void)json_object_set(m, "promises", own_promises(other));
 	}
 }
 

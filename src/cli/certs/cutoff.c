@@ -76,10 +76,12 @@ static enum code take_rationed(void *arg, json_t *certs, struct err *e)
 	return r->spent ? E_EXHAUSTED : rc;
 }
 
+/* identity may be NULL. */
 static enum code read_pages(struct session *s, const struct ca_select *select,
-    bool revocable, struct ration *r, struct err *e)
+    const struct buf *identity, bool revocable, struct ration *r, struct err *e)
 {
 	struct cert_pages p = {.select = *select,
+	    .identity = identity != NULL ? *identity : (struct buf){0},
 	    .revocable = revocable,
 	    .filter.expires_after_ms = revocable ? 0 : clock_unix_ms(),
 	    .back = true,
@@ -101,14 +103,28 @@ enum code cutoff_each(struct session *s, const struct ca_select *select,
     cutoff_take *take, void *arg, bool *partial, struct err *e)
 {
 	struct ration r = {.take = take, .arg = arg};
-	enum code rc = read_pages(s, select, true, &r, e);
+	enum code rc = read_pages(s, select, NULL, true, &r, e);
 
 	*partial = false;
 	if (rc == E_CONFLICT && r.read == 0) {
 		*partial = select->issuers_n > 0;
-		rc = read_pages(s, select, false, &r, e);
+		rc = read_pages(s, select, NULL, false, &r, e);
 	}
 	*partial |= r.spent;
+	return r.spent ? E_OK : rc;
+}
+
+enum code cutoff_each_of(struct session *s, const char *identity,
+    cutoff_take *take, void *arg, bool *partial, struct err *e)
+{
+	CLEANUP(buf_free) struct buf name = {0};
+	struct ration r = {.take = take, .arg = arg};
+	enum code rc =
+	    buf_add(&name, identity, strlen(identity) + 1)
+		? read_pages(s, &(struct ca_select){0}, &name, false, &r, e)
+		: err_nomem(e);
+
+	*partial = r.spent;
 	return r.spent ? E_OK : rc;
 }
 

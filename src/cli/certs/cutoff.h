@@ -87,5 +87,8 @@ void cutoff_holder(struct buf *out, const struct cert_row *cert);
 typedef enum code cutoff_take(void *arg, json_t *certs, struct err *e);
 enum code cutoff_each(struct session *s, const struct ca_select *select,
     cutoff_take *take, void *arg, bool *partial, struct err *e) MUST_CHECK;
+/* The same for one SPIFFE ID. */
+enum code cutoff_each_of(struct session *s, const char *identity,
+    cutoff_take *take, void *arg, bool *partial, struct err *e) MUST_CHECK;
 
 #endif

@@ -193,7 +193,8 @@ static void print_words(FILE *f, const struct revocation *r)
 void revocation_report_failure(const struct revocation *r)
 {
 	const struct cli_args *a = r->s->args;
-	FILE *f = r->orders != NULL && a->form != FORM_JSON ? a->out : r->s->err;
+	FILE *f =
+	    r->orders != NULL && a->form != FORM_JSON ? a->out : r->s->err;
 
 	if (r->nobody || revoke_answer_is_bad(r->s))
 		(void)revoke_answer_print(f, r);
@@ -224,8 +225,9 @@ static json_t *report_json(const struct revocation *r)
 	json_set(o, "lifted", json_false());
 	if (says)
 		json_set(o, "blocked",
-		    json_boolean(logged && revocation_blocks(
-					       &r->commands[r->n - 1].u.revoke)));
+		    json_boolean(
+			logged &&
+			revocation_blocks(&r->commands[r->n - 1].u.revoke)));
 	if (counts) {
 		json_set(o, "revoked", json_u64(did->revoked));
 		json_set(o, "revoked_before", json_u64(did->revoked_before));
@@ -255,8 +257,8 @@ enum code revocation_report(
 		print_words(a->out, r);
 		return E_OK;
 	}
-	/* Unless exit status 4 of `revoke` says so, a person must still learn of
-	 * a typo. */
+	/* Unless exit status 4 of `revoke` says so, a person must still learn
+	 * of a typo. */
 	if (r->nobody &&
 	    (r->index == 0 || r->orders != NULL || revocation_is_repeat(r)))
 		(void)revoke_answer_print(a->err, r);

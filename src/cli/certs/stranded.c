@@ -214,9 +214,34 @@ static enum code note_page(void *arg, json_t *certs, struct err *e)
 	return E_OK;
 }
 
+#define WORKLOADS_READ_MAX 200
+
+/* Among the newest certificates, a pod can seem new that is as old as the one
+ * that it seems to replace.  So each workload in `names` is read whole. */
+static enum code read_workloads(
+    struct reading *q, struct session *s, json_t *names, struct err *e)
+{
+	enum code rc = names != NULL ? E_OK : err_nomem(e);
+	bool partial = false;
+	size_t read = 0;
+	const char *key;
+	json_t *pods;
+
+	json_object_foreach(names, key, pods)
+	{
+		q->partial |= ++read > WORKLOADS_READ_MAX;
+		if (rc == E_OK && read <= WORKLOADS_READ_MAX)
+			rc = cutoff_each_of(
+			    s, strchr(key, '/') + 1, note_page, q, &partial, e);
+		q->partial |= partial;
+	}
+	return rc;
+}
+
 /* All certificates are read only if some are bad. */
 static enum code read_log(struct reading *q, struct session *s, struct err *e)
 {
+	json_auto_t *hit = NULL;
 	enum code rc = E_OK;
 	bool partial = false;
 
@@ -233,10 +258,11 @@ static enum code read_log(struct reading *q, struct session *s, struct err *e)
 	if (rc != E_OK ||
 	    (json_object_size(q->workloads) == 0 && !was_forced(q)))
 		return rc;
+	hit = json_copy(q->workloads);
 	rc = cutoff_each(s, &(struct ca_select){0}, note_page, q, &partial, e);
 	/* The newest come first, and those tell who has renewed. */
 	q->partial |= partial && was_forced(q);
-	return rc;
+	return rc == E_OK && partial ? read_workloads(q, s, hit, e) : rc;
 }
 
 static bool is_stranded(const json_t *pod)

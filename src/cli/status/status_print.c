@@ -310,6 +310,22 @@ static void print_unrenewed(FILE *f, const json_t *o)
 	output_table(f, rows, columns);
 }
 
+static void print_deliberate(FILE *f, const json_t *rows)
+{
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		char since[MINUTE_SIZE];
+
+		if (strcmp(output_string(row, "kind"), "blocked_cluster") != 0)
+			continue;
+		(void)fputs("Cluster ", f);
+		output_text(f, output_string(row, "cluster"));
+		(void)fputs(" has been blocked since ", f);
+		output_text(f, minute_text(since, output_string(row, "since")));
+		(void)fputs(", so its pods get no certificates.\n", f);
+	}
+}
+
 static void print_not_asked(FILE *f, const struct node_status *st)
 {
 	for (size_t i = 0; i < st->not_asked_n; i++) {
@@ -381,6 +397,7 @@ void status_print(FILE *f, const struct node_status *st, bool all)
 	const json_t *o = st->json, *cut_off = json_object_get(o, "cut_off");
 
 	print_verdict(f, json_object_get(o, "health"));
+	print_deliberate(f, json_object_get(o, "deliberate"));
 	print_not_asked(f, st);
 	print_pods(f, json_object_get(cut_off, "pods"), all);
 	print_replaced(f, json_object_get(cut_off, "probably_replaced"));

@@ -7,6 +7,8 @@
 #include "audit/key_places.h"
 #include "base/alarms.h"
 #include "base/clock.h"
+#include "base/log_event.h"
+#include "base/metrics.h"
 #include "base/text.h"
 #include "ca/model/words.h"
 #include "front/api/changed_clusters.h"
@@ -20,6 +22,8 @@
 #include "pki/pki.h"
 #include "json/suspension.h"
 #include "pki/shared_limits.h"
+
+#define DROPS_SHOWN_MS 600000
 
 /* ---- GET /v1/status ---- */
 
@@ -97,6 +101,29 @@ static json_t *data_check_json(const struct front_status *s)
 	    "unverified_bytes", (json_int_t)s->unverified_bytes);
 }
 
+static json_t *text_or_null(const char *text)
+{
+	return text[0] != '\0' ? json_span(span_str(text)) : json_null();
+}
+
+static json_t *promises_json(const struct promises *all)
+{
+	json_t *o = json_object();
+
+	for (enum promise_kind k = 0; k < PROMISE_KINDS; k++) {
+		const struct promise *p = &all->of[k];
+
+		if (p->kept != KEPT_NOT_MADE)
+			json_set(o, promise_name(k),
+			    json_pack("{s:s, s:o, s:o, s:o}", "kept",
+				kept_word(p->kept), "age_ms",
+				json_u64(p->age_ms), "reason",
+				text_or_null(p->alarm), "cause",
+				text_or_null(p->cause)));
+	}
+	return o;
+}
+
 static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 {
 	json_t *o = json_object();
@@ -141,6 +168,8 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	    m->level_max == 0 ? json_null() : json_span(span_str(m->version)));
 	json_set(o, "level_max",
 	    m->level_max == 0 ? json_null() : json_u64(m->level_max));
+	json_set(o, "promises",
+	    m->has_promises ? promises_json(&m->promises) : json_null());
 	return o;
 }
 
@@ -322,6 +351,14 @@ static json_t *warnings_json(
 		    "the last backup is from before the root rotation, so the "
 		    "current root key cannot restore it: run quorate snapshot "
 		    "save FILE\n");
+	if (log_dropped_ms() != 0 &&
+	    clock_mono_ms() - log_dropped_ms() < DROPS_SHOWN_MS)
+		buf_printf(&lines,
+		    "node %llu (%s) has dropped %llu log lines, because its "
+		    "standard error is full or fails: check what reads its "
+		    "output, such as the container runtime\n",
+		    (unsigned long long)s->id, s->cluster,
+		    (unsigned long long)metric_get(M_log_dropped));
 	if (s->crl_warning[0] != '\0')
 		buf_printf(&lines, "%s\n", s->crl_warning);
 	if (s->ztunnel_warning[0] != '\0')
@@ -349,6 +386,19 @@ static json_t *notices_json(const struct front_ops *ops)
 	buf_free(&notices);
 	buf_free(&text);
 	return o;
+}
+
+/* What operators have ordered, and is no fault. */
+static json_t *deliberate_json(const struct front_status *s)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < s->blocked_n; i++)
+		json_array_append_new(list,
+		    json_pack("{s:s, s:s, s:o}", "kind", "blocked_cluster",
+			"cluster", s->blocked[i].cluster, "since",
+			json_time_ms(s->blocked[i].since_ms)));
+	return list;
 }
 
 static json_t *status_json(const struct front_status *s)
@@ -384,6 +434,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "issuing_why", json_span(span_str(s->issuing_why)));
 	json_set(o, "issuing_alarm", json_boolean(s->issuing_alarm));
 	json_set(o, "bundle_endpoints", endpoints_json(s));
+	json_set(o, "deliberate", deliberate_json(s));
 	add_removals(o, s);
 	return lists_json(o, s);
 }
@@ -421,6 +472,30 @@ static void add_witnesses(
 	}
 }
 
+/* All that the verdict reads, but for the deny rules. */
+static json_t *judged_json(const struct front_status *s, const struct ca_view *v)
+{
+	json_t *o = status_json(s);
+
+	add_witnesses(json_object_get(o, "members"), s, v);
+	json_set(o, "hierarchy", hierarchy_json(v));
+	json_set(o, "suspended",
+	    json_suspensions(v, &s->suspended, clock_unix_ms() / 1000));
+	json_set(
+	    o, "suspended_published", json_boolean(s->suspended_published));
+	return o;
+}
+
+bool front_is_healthy(
+    const struct front_status *s, const struct ca_view *v, json_t *deny_rules)
+{
+	json_auto_t *o = judged_json(s, v), *health = NULL;
+
+	json_set(o, "deny_rules", deny_rules);
+	health = json_failed(o) ? NULL : health_of(o);
+	return span_eq_str(json_text(health, "state"), "healthy");
+}
+
 enum code keys_get(struct exchange *x, struct err *e)
 {
 	struct front_status *s = calloc(1, sizeof(*s));
@@ -449,8 +524,7 @@ enum code status_get(struct exchange *x, struct err *e)
 		return err_nomem(e);
 	x->front->ops.status(x->front->ops.ctx, s);
 	x->applied = s->applied;
-	o = status_json(s);
-	add_witnesses(json_object_get(o, "members"), s, x->view);
+	o = judged_json(s, x->view);
 	x->front->ops.signed_head(x->front->ops.ctx, &newest);
 	json_set(o, "sds_subscribers",
 	    json_pack("{s:o, s:o}", "rootca",
@@ -458,13 +532,8 @@ enum code status_get(struct exchange *x, struct err *e)
 		json_u64(grpc_subscribers(SDS_FEDERATED))));
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "clock_ms", json_u64(clock_unix_ms()));
-	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "warnings", warnings_json(s, x->view));
 	json_set(o, "changed_clusters", changed_clusters_json(s, x->view));
-	json_set(o, "suspended",
-	    json_suspensions(x->view, &s->suspended, clock_unix_ms() / 1000));
-	json_set(
-	    o, "suspended_published", json_boolean(s->suspended_published));
 	json_set(o, "federation", federation_json(s, x->view));
 	json_set(o, "crl_notices", notices_json(&x->front->ops));
 	json_set(o, "clients", clients_json(x->front->http));

@@ -381,6 +381,8 @@ static enum code admit(
     struct exchange *x, const struct http1_request *r, struct err *e)
 {
 	static const char json[] = "application/json";
+	const struct front_ops *ops = &x->front->ops;
+	enum code rc;
 
 	if ((x->route->flags & ROUTE_VIEW) != 0 && x->view == NULL)
 		return err_set(e, E_UNAVAILABLE, NO_STATE);
@@ -388,8 +390,12 @@ static enum code admit(
 	    (r->content_type.len < sizeof(json) - 1 ||
 		memcmp(r->content_type.p, json, sizeof(json) - 1) != 0))
 		return err_set(e, E_INVAL, "the body must be application/json");
-	return x->route->roles == 0 ? E_OK
-				    : need_operator(x, r, x->route->roles, e);
+	if (x->route->roles != 0 &&
+	    (rc = need_operator(x, r, x->route->roles, e)) != E_OK)
+		return rc;
+	return (x->route->flags & ROUTE_TURN) != 0 && ops->turns != NULL
+		   ? ops->turns(ops->ctx, e)
+		   : E_OK;
 }
 
 static enum code check_body(

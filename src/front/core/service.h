@@ -30,6 +30,7 @@ enum route_flags {
 	ROUTE_BULK = 64,  /* with ROUTE_BLOCKS: on a worker of its own */
 	ROUTE_PUT = 128,  /* PUT does what POST does */
 	ROUTE_CRL = 256,  /* the body may have LIMIT_CRL_BODY */
+	ROUTE_TURN = 512, /* needs a turn of the loop: 503 while that stands */
 };
 
 #define NO_STATE "this node has no replicated state yet; see /readyz"

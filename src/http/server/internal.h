@@ -77,6 +77,9 @@ struct http {
 	struct worker *worker, *bulk;
 };
 
+/* Must a connection from there begin with a PROXY header? */
+bool http_is_proxy(const struct http *h, const struct sockaddr_storage *from);
+
 /* A connection's TLS state under the newest certificate; NULL if memory is
  * short.  Any thread. */
 SSL *http_ssl(struct http *h, enum tls_kind kind);

@@ -58,3 +58,10 @@ enum code proxy_parse(
 	return r.bad ? err_set(e, E_INVAL, "a PROXY header without addresses")
 		     : E_OK;
 }
+
+void proxy_local(uint8_t out[PROXY_START])
+{
+	memset(out, 0, PROXY_START);
+	memcpy(out, signature, sizeof(signature));
+	out[sizeof(signature)] = LOCAL;
+}

@@ -19,4 +19,7 @@ enum code proxy_length(
 enum code proxy_parse(struct span header, struct sockaddr_storage *client,
     struct err *e) MUST_CHECK;
 
+/* The whole header of a proxy that speaks for itself. */
+void proxy_local(uint8_t out[PROXY_START]);
+
 #endif

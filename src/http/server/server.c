@@ -278,15 +278,18 @@ static void on_greeting(evutil_socket_t fd, short what, void *arg)
 		link_close(l);
 }
 
-static bool comes_by_proxy(const struct link *l)
+bool http_is_proxy(const struct http *h, const struct sockaddr_storage *from)
 {
-	const struct http *h = l->port->server->http;
-
-	for (size_t i = 0; l->port->protocol->proxied && i < h->proxies_n; i++)
-		if (network_has(
-			&h->proxies[i], (const struct sockaddr *)&l->client))
+	for (size_t i = 0; i < h->proxies_n; i++)
+		if (network_has(&h->proxies[i], (const struct sockaddr *)from))
 			return true;
 	return false;
+}
+
+static bool comes_by_proxy(const struct link *l)
+{
+	return l->port->protocol->proxied &&
+	       http_is_proxy(l->port->server->http, &l->client);
 }
 
 static bool await_greeting(struct link *l)

@@ -20,6 +20,8 @@
 #include "front/front.h"
 #include "kube/kube.h"
 #include "mesh/mesh.h"
+#include "node/core/evidence.h"
+#include "node/core/failures.h"
 #include "node/core/held_crls.h"
 #include "node/core/hsm.h"
 #include "node/core/inbox.h"
@@ -174,6 +176,11 @@ struct node {
 	struct own_address *own_address;
 	struct istiod *istiod;
 	struct outside outside;
+	struct evidence evidence; /* has a lock of its own */
+	struct failures failures;
+	struct promises promises;      /* as the peers are told */
+	unsigned promises_basis;       /* own_promises_watch */
+	struct probes *_Atomic probes; /* NULL: not started yet */
 };
 
 #endif

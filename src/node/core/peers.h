@@ -24,6 +24,9 @@ struct peer {
 	bool without_istio;
 	bool hsm_failed, halted, clock_doubted, crls_lacking;
 	struct node_places places;
+	struct promises promises;
+	uint64_t promises_ms; /* when they came; 0: its release makes none */
+	bool stands_still;    /* they came from its watcher, not in a status */
 	struct peer_copy copy;
 	uint8_t crl_notices[WIRE_NOTICES_MAX];
 	size_t crl_notices_len;

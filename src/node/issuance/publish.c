@@ -58,6 +58,7 @@ struct publisher {
 	uint64_t retry_ms;
 	uint64_t until_s; /* of the last edition; 0: there is none */
 	uint8_t sum[FILES][SHA256_LEN]; /* of what the files hold */
+	size_t len[FILES];
 	bool known[FILES];
 };
 
@@ -81,6 +82,7 @@ static enum code put(
 	if (rc != E_OK)
 		return rc;
 	memcpy(p->sum[file], sum, sizeof(sum));
+	p->len[file] = data->len;
 	p->known[file] = true;
 	log_event(EV_published, "file=%s bytes=%zu", names[file], data->len);
 	return E_OK;
@@ -269,11 +271,41 @@ out:
 
 /* ---- The thread ---- */
 
+/* Forgets each file that no longer has what was written.  True: there is one. */
+static bool forget_changed(struct publisher *p)
+{
+	bool any = false;
+
+	for (int i = 0; i < FILES; i++) {
+		uint8_t sum[SHA256_LEN];
+		struct buf data = {0};
+		char path[PATH_MAX];
+
+		if (!p->known[i])
+			continue;
+		p->known[i] =
+		    fs_join(path, sizeof(path), p->dir, names[i], NULL) == E_OK &&
+		    fs_read(path, p->len[i], &data, NULL) == E_OK;
+		sha256_of(sum, buf_span(&data));
+		p->known[i] &= memcmp(sum, p->sum[i], sizeof(sum)) == 0;
+		any |= !p->known[i];
+		buf_free(&data);
+	}
+	return any;
+}
+
 static void *publish_main(void *arg)
 {
 	struct publisher *p = arg;
+	uint64_t look_ms = 0;
 
 	while (!atomic_load(&p->stop)) {
+		evidence_begin(&p->n->evidence, PROBE_PUBLISHER);
+		if (clock_mono_ms() >= look_ms) {
+			look_ms = clock_mono_ms() + PROBE_EVERY_MS;
+			if (forget_changed(p))
+				atomic_store(&p->again, true);
+		}
 		if (p->until_s != 0 && clock_unix_ms() / 1000 >= p->until_s)
 			atomic_store(&p->again, true);
 		if ((is_kept(p) || atomic_load(&p->current) ||
@@ -282,6 +314,7 @@ static void *publish_main(void *arg)
 			atomic_load(&p->again)) &&
 		    clock_mono_ms() >= p->retry_ms)
 			publish(p);
+		evidence_good(&p->n->evidence, PROBE_PUBLISHER);
 		thread_pause(&p->wake, LOOK_MS);
 	}
 	return NULL;
@@ -514,6 +547,19 @@ bool publish_failing(struct node *n, char *why, size_t size)
 	text_fit(why, size, "publish.dir is not up to date: %s", p->why);
 	pthread_mutex_unlock(&p->lock);
 	return failing || (n->kube != NULL && kube_alarm(n->kube, why, size));
+}
+
+bool publish_awaits_migration(struct node *n)
+{
+	struct publisher *p = n->publisher;
+	bool failing;
+
+	if (p == NULL || n->kube == NULL)
+		return false;
+	pthread_mutex_lock(&p->lock);
+	failing = p->why[0] != '\0';
+	pthread_mutex_unlock(&p->lock);
+	return !failing && kube_awaits_migration(n->kube);
 }
 
 uint64_t publish_upto(void *ctx)

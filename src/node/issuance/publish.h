@@ -27,6 +27,8 @@ bool publish_stands_by(struct node *n); /* another node of its cluster does */
 /* Why files or ConfigMaps are not up to date, as an alarm; false: they are, or
  * there are none.  Any thread. */
 bool publish_failing(struct node *n, char *why, size_t size);
+/* Does that alarm only say that the mesh still has another CA? */
+bool publish_awaits_migration(struct node *n);
 /* They have the state up to this index; UINT64_MAX: there are none.  Any
  * thread; ctx is the node. */
 uint64_t publish_upto(void *ctx);

@@ -365,6 +365,14 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 	return E_OK;
 }
 
+json_t *deny_report(struct node *n)
+{
+	struct question q = {0};
+
+	(void)answer(n, &q, NULL);
+	return q.answer;
+}
+
 json_t *deny_status(void *ctx, const char *rule)
 {
 	struct question q = {.rule = rule, .answer = json_null()};

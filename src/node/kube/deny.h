@@ -17,7 +17,9 @@ struct mirror *deny_mirrors(const struct node *n, const char *cluster);
 void deny_check(struct node *n); /* a duty */
 /* "": there is none. */
 const char *deny_alarm(const struct node *n);
-/* Of front_ops; any thread. */
+/* The status's member deny_rules, for the caller to drop. */
+json_t *deny_report(struct node *n);
+/* The same for front_ops; any thread. */
 json_t *deny_status(void *ctx, const char *rule);
 
 #endif

@@ -94,7 +94,8 @@ static enum code hand_over(
 		    &(struct kube_serving){.ns = n->istiod->ns,
 			.chain = buf_span(&chain),
 			.key = buf_span(&key),
-			.roots = r->root_bundle},
+			.roots = r->root_bundle,
+			.needed = n->istiod->needed},
 		    e);
 	pki_wipe(&key);
 	buf_free(&chain);
@@ -303,6 +304,18 @@ static void withdraw_if_outdated(struct node *n)
 	i->renew_s = 0;
 }
 
+/* A cluster without an istiod need not have the Secret.  Once it was filled, it
+ * is needed until operators take the profile or kubernetes.istiod away. */
+static void set_needed(struct node *n, bool needed)
+{
+	if (needed == n->istiod->needed)
+		return;
+	if ((needed ? datadir_put(
+			  n->dir, DATADIR_ISTIOD_TLS, SPAN_EMPTY, 0600, NULL)
+		    : datadir_drop(n->dir, DATADIR_ISTIOD_TLS, NULL)) == E_OK)
+		n->istiod->needed = needed;
+}
+
 void istiod_check(struct node *n)
 {
 	const struct ca_profile *p;
@@ -316,6 +329,8 @@ void istiod_check(struct node *n)
 	if (!publish_serves(n))
 		return;
 	p = profile_of(n);
+	set_needed(n, p != NULL && (n->istiod->needed ||
+				       kube_serving_was_written(n->kube)));
 	if (p != NULL)
 		renew_if_due(n, p);
 	why = obstacle(n, p);
@@ -329,7 +344,12 @@ void istiod_check(struct node *n)
 enum code istiod_start(struct node *n, struct err *e)
 {
 	n->istiod = calloc(1, sizeof(*n->istiod));
-	return n->istiod != NULL ? E_OK : err_nomem(e);
+	if (n->istiod == NULL)
+		return err_nomem(e);
+	n->istiod->needed = datadir_has(n->dir, DATADIR_ISTIOD_TLS);
+	if (!n->datadir.config.kubernetes_istiod)
+		set_needed(n, false);
+	return E_OK;
 }
 
 void istiod_close(struct node *n)

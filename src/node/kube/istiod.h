@@ -11,6 +11,7 @@ struct node;
 struct istiod {          /* istiod.c alone writes here, on the node loop */
 	char alarm[320]; /* empty: there is none */
 	bool asking;
+	bool needed;                /* DATADIR_ISTIOD_TLS exists */
 	uint64_t retry_ms, renew_s; /* renew_s 0: one is due */
 	uint64_t expires_s;         /* of the last one; 0: there is none yet */
 	unsigned failures;          /* in a row */

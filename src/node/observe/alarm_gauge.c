@@ -1,31 +1,64 @@
 #include "node/observe/alarm_gauge.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alarms.h"
 #include "base/metrics.h"
 #include "node/core/node.h"
+#include "node/kube/deny.h"
 #include "node/observe/report.h"
 
-void alarm_gauge_set(struct node *n)
+static void set_alarms(const struct front_status *status)
 {
-	struct front_status *status = calloc(1, sizeof(*status));
 	struct metric_series series[ALARM_KINDS];
 	size_t kinds = 0;
 
-	if (status == NULL)
-		return; /* the gauge keeps its values */
-	report_fill(n, status);
 	for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
 		const struct alarm_advice *advice = alarm_advice(kind);
 		uint64_t count = 0;
 
 		for (size_t i = 0; i < status->alarms_n; i++)
-			count += status->advice[i] == advice;
+			count += strcmp(status->advice[i]->kind,
+				     advice->symbol) == 0;
 		if (count > 0)
 			series[kinds++] =
 			    (struct metric_series){{advice->kind}, count};
 	}
 	metric_set_series(M_alarms, series, kinds);
+}
+
+static void set_promises(const struct promises *all)
+{
+	struct metric_series series[PROMISE_KINDS];
+	size_t made = 0;
+
+	for (enum promise_kind k = 0; k < PROMISE_KINDS; k++)
+		if (all->of[k].kept != KEPT_NOT_MADE)
+			series[made++] = (struct metric_series){
+			    {promise_name(k)}, all->of[k].kept == KEPT_YES};
+	metric_set_series(M_promise_kept, series, made);
+}
+
+void alarm_gauge_set(struct node *n, bool with_verdict)
+{
+	struct front_status *status = calloc(1, sizeof(*status));
+
+	if (status == NULL) {
+		metric_set(M_healthy, 0);
+		n->promises.of[PROMISE_issuance] =
+		    (struct promise){.kept = KEPT_NO,
+			.alarm = "limits",
+			.cause = "it is out of memory"};
+		return; /* the other gauges keep their values */
+	}
+	report_fill(n, status);
+	if (with_verdict) {
+		set_alarms(status);
+		set_promises(&n->promises);
+		metric_set(M_healthy,
+		    n->view != NULL &&
+			front_is_healthy(status, n->view, deny_report(n)));
+	}
 	free(status);
 }

@@ -23,6 +23,26 @@ static const char *member_state(
 	return peers_is_member(c, one->id) ? "learner" : "joining";
 }
 
+/* What a node has promised counts for as long as it is heard.  One that stands
+ * still is heard less often. */
+static void promises_as_heard(const struct peer *p, struct front_member *m)
+{
+	uint64_t ago_ms = clock_mono_ms() - p->promises_ms;
+	bool holds =
+	    ago_ms < NODE_IN_TOUCH_MS && (m->reachable || p->stands_still);
+
+	m->has_promises = p->promises_ms != 0;
+	for (enum promise_kind k = 0; k < PROMISE_KINDS; k++) {
+		struct promise *one = &m->promises.of[k];
+
+		*one = p->promises.of[k];
+		if (!holds && one->kept != KEPT_NOT_MADE)
+			*one = (struct promise){.kept = KEPT_UNKNOWN,
+			    .cause = "no status has come from it lately"};
+		one->age_ms += ago_ms;
+	}
+}
+
 static void member_as_heard(
     struct node *n, const struct raft_status *st, struct front_member *m)
 {
@@ -36,12 +56,14 @@ static void member_as_heard(
 	(void)mesh_peer_status(n->mesh, m->id, &link);
 	m->heard_ms_ago = link.heard_ms == 0 ? now : now - link.heard_ms;
 	m->reachable = link.heard_ms != 0 && m->heard_ms_ago < NODE_SILENT_MS &&
-		       !peers_removed_self(p);
+		       !peers_removed_self(p) && !p->stands_still;
+	promises_as_heard(p, m);
 	m->applied = p->applied;
 	m->match = progress == NULL ? p->applied : progress->match;
 	m->tree_size = p->tree_size;
 	m->clock_offset_ms = p->clock_offset_ms;
-	m->issuing = p->issuing && m->reachable;
+	m->issuing = p->issuing && m->reachable &&
+		     alarm_layer_of(&m->promises.of[PROMISE_issuance]) == NULL;
 	m->doors_only = p->doors_only;
 	m->ambient = p->ambient;
 	m->without_istio = p->without_istio;

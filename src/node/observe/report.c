@@ -22,6 +22,7 @@
 #include "node/observe/offline_report.h"
 #include "node/observe/oversight_alarms.h"
 #include "node/observe/own_address.h"
+#include "node/observe/own_promises.h"
 #include "node/observe/report.h"
 #include "node/observe/suspended_report.h"
 #include "node/raft/fork.h"
@@ -40,6 +41,7 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "base/shown.h"
+#include "ca/apply/offline.h"
 #include "store/summary.h"
 #include "node/observe/shared_alarms.h"
 
@@ -140,6 +142,20 @@ static void add_detail(struct front_status *out, const char *detail)
 	if (!is_full(out))
 		text_fit(
 		    text + len, sizeof(out->alarms[0]) - len, "%s", detail);
+}
+
+static void fault_alarm(
+    struct front_status *out, const struct alarm_advice *a, const char *cause)
+{
+	enum promise_kind first = 0;
+	size_t i = out->alarms_n;
+
+	while (((unsigned)a->breaks & 1U << first) == 0)
+		first++;
+	own_alarm(out, (enum alarm_kind)(a - alarm_advice(0)), "this node %s: %s",
+	    promise_broken(first), cause);
+	if (out->alarms_n > i)
+		out->cause_at[i] = strlen(out->alarms[i]) - strlen(cause);
 }
 
 static void crl_alarms(const struct node *n, struct front_status *out)
@@ -464,6 +480,20 @@ static void outside_alarms(struct node *n, struct front_status *out)
 			alarm(out, kinds[i], "%s", text);
 }
 
+static void publishing_alarm(struct node *n, struct front_status *out)
+{
+	char text[sizeof(out->alarms[0])];
+
+	if (publish_failing(n, text, sizeof(text)))
+		alarm(out,
+		    publish_awaits_migration(n) ? ALARM_other_ca
+						: ALARM_publishing,
+		    "%s", text);
+	else if (n->kube != NULL &&
+		 kube_others_alarm(n->kube, text, sizeof(text)))
+		alarm(out, ALARM_publishing, "%s", text);
+}
+
 static void corporate_alarms(const struct ca_view *v, struct front_status *out)
 {
 	struct corporate_alarm a;
@@ -539,6 +569,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	const char *no_space = space_fault(n);
 	char text[sizeof(out->alarms[0])];
 
+	own_promises_raise(n, out, fault_alarm);
 	own_alarm(out, stopped_kind(n), "%s", n->diverged.why);
 	if (old_copy_alarm(n, text, sizeof(text)))
 		own_alarm(out, ALARM_old_copy, "%s", text);
@@ -579,9 +610,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	shared_alarms(n->view, out);
 	witness_alarms(n->view, out);
 	alarm(out, ALARM_token_keys, "%s", n->token_keys.alarm);
-	if (publish_failing(n, text, sizeof(text)) ||
-	    (n->kube != NULL && kube_others_alarm(n->kube, text, sizeof(text))))
-		alarm(out, ALARM_publishing, "%s", text);
+	publishing_alarm(n, out);
 	for (int i = 0; i < FRONT_PROFILES; i++)
 		if (out->endpoints[i].problem[0] != '\0')
 			alarm(out, ALARM_bundle_endpoint,
@@ -593,6 +622,23 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	istio_alarms(n, out);
 	out->issuing_alarm =
 	    out->issuing_why[0] != '\0' && has_issuing_alarm(n, out);
+}
+
+static void fill_blocked(const struct node *n, struct front_status *out)
+{
+	for (size_t i = 0; n->view != NULL && i < n->view->clusters_n &&
+			   out->blocked_n < FRONT_CHANGED_MAX;
+	     i++) {
+		struct front_blocked *to = &out->blocked[out->blocked_n];
+		struct ca_block b;
+
+		if (ca_block_get(n->ca, CA_REVOKE_CLUSTER,
+			n->view->clusters[i].name, &b, NULL) != E_OK)
+			continue;
+		text_of(to->cluster, sizeof(to->cluster), b.what);
+		to->since_ms = b.since_ms;
+		out->blocked_n++;
+	}
 }
 
 void report_fill(struct node *n, struct front_status *out)
@@ -637,6 +683,8 @@ void report_fill(struct node *n, struct front_status *out)
 	    clock_unix_ms() / 1000);
 	endpoints_report(n, out->endpoints);
 	fill_alarms(n, out);
+	own_promises_report(n, out);
+	fill_blocked(n, out);
 	crl_fetch_warning(n, out->crl_warning, sizeof(out->crl_warning));
 	istio_warning_crl(
 	    n, out->ztunnel_warning, sizeof(out->ztunnel_warning));
@@ -803,6 +851,7 @@ void report_publish(struct node *n, const struct raft_status *st)
 	    n->diverged.why[0] == '\0' && !n->space.low &&
 	    node_issuer(n, issuing, sizeof(issuing)) == NULL)
 		buf_printf(&why, "%s\n", issuing);
+	own_promises_not_ready(n, &why);
 	if (why.len > 0)
 		add_likely_causes(n, &why);
 	set_ready(n, &why);

@@ -39,13 +39,16 @@ struct offline_state {
 	struct offline_crls crls;
 	/* Why the log will never have all certificates; empty: it will. */
 	char lost[200];
-	char refused[200]; /* why the log refused a revocation; or empty */
+	char unprepared[200]; /* why no journal could be begun; or empty */
+	char refused[200];    /* why the log refused a revocation; or empty */
 };
 
 /* Before any entry is applied.  Errors: E_IO, E_NOMEM. */
 enum code offline_start(struct node *n, struct err *e) MUST_CHECK;
 void offline_stop(struct node *n);
 
+/* A duty: while the policy has a window, a journal can be begun. */
+void offline_prepare(struct node *n);
 /* Goes offline or online, as is due.  True: it has just gone offline. */
 bool offline_watch(struct node *n);
 

@@ -183,6 +183,17 @@ static bool is_allowed(const struct node *n)
 	       n->view->policy.offline_window_s != 0;
 }
 
+void offline_prepare(struct node *n)
+{
+	struct offline_state *o = &n->offline;
+	struct err e = {0};
+
+	o->unprepared[0] = '\0';
+	if (is_allowed(n) && !n->space.low &&
+	    journal_prepare(o->journal, &e) != E_OK)
+		text_fit(o->unprepared, sizeof(o->unprepared), "%s", e.text);
+}
+
 static bool hears_majority(struct node *n, const struct raft_status *st)
 {
 	uint64_t now = clock_mono_ms();

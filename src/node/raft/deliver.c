@@ -50,6 +50,7 @@ enum code deliver(
 		    .root_bundle = buf_span(&n->root_bundle)};
 
 		n->proposals.issued++;
+		failures_succeed(&n->failures);
 		p->issued(p->arg, &r);
 	}
 	buf_free(&der);

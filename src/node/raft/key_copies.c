@@ -30,6 +30,7 @@
 #define KEPT_AT (SENT_AT + SHA256_LEN)
 #define HEADER_LEN (KEPT_AT + SHA256_LEN)
 #define REREAD_MS 3000
+#define UNREADABLE_MS 10000 /* then a copy is given up */
 
 /* ---- The files ---- */
 
@@ -67,10 +68,13 @@ static enum code read_file(const char *dir, const char *name,
 
 static void note_outcome(struct peer *p, enum code rc, const struct err *e)
 {
-	if (rc != E_OK && !p->copy.failing)
+	if (rc == E_OK) {
+		p->copy.failing_ms = 0;
+	} else if (p->copy.failing_ms == 0) {
+		p->copy.failing_ms = clock_mono_ms();
 		log_event(EV_key_copy_failed, "id=%llu why=\"%s\"",
 		    (unsigned long long)p->id, e->text);
-	p->copy.failing = rc != E_OK;
+	}
 }
 
 /* One that cannot be read counts as none, and its node sends it again. */
@@ -90,16 +94,23 @@ static struct peer_copy *held_for(const struct node *n, struct peer *p)
 	    n->dir, name_of(name, n->view, p->id), &p->copy, &file, &copy, &e);
 	if (rc != E_OK)
 		p->copy.holder = 0;
+	if (rc == E_OK || rc == E_NOTFOUND)
+		p->copy.unreadable_ms = 0;
+	else if (p->copy.unreadable_ms == 0)
+		p->copy.unreadable_ms = clock_mono_ms();
 	if (rc != E_OK && rc != E_NOTFOUND)
 		note_outcome(p, rc, &e);
 	buf_free(&file);
 	return &p->copy;
 }
 
-/* An earlier copy that is only unreadable for now must not be overwritten. */
-static enum code add_earlier(
-    const struct node *n, const char *name, struct buf *kept, struct err *e)
+/* An earlier copy that is only unreadable for a moment must not be overwritten.
+ * One that stays so is of no use to an heir. */
+static enum code add_earlier(const struct node *n, const struct peer *p,
+    const char *name, struct buf *kept, struct err *e)
 {
+	bool given_up = p->copy.unreadable_ms != 0 &&
+			clock_mono_ms() - p->copy.unreadable_ms > UNREADABLE_MS;
 	struct peer_copy had = {0};
 	struct span copy = SPAN_EMPTY;
 	struct buf file = {0};
@@ -108,7 +119,9 @@ static enum code add_earlier(
 	if (rc == E_OK)
 		key_copy_keep_files(kept, copy);
 	buf_free(&file);
-	return rc == E_NOTFOUND || rc == E_CORRUPT || rc == E_INVAL ? E_OK : rc;
+	return given_up || rc == E_NOTFOUND || rc == E_CORRUPT || rc == E_INVAL
+		   ? E_OK
+		   : rc;
 }
 
 static enum code store(const struct node *n, struct peer *p,
@@ -123,9 +136,10 @@ static enum code store(const struct node *n, struct peer *p,
 	if (rc == E_OK)
 		rc = buf_add_span(&kept, s->copy)
 			 ? add_earlier(
-			       n, name_of(name, n->view, p->id), &kept, e)
+			       n, p, name_of(name, n->view, p->id), &kept, e)
 			 : err_nomem(e);
 	next.holder = p->id;
+	next.unreadable_ms = 0;
 	next.revision = s->copy_revision;
 	sha256_of(next.sum, s->copy);
 	sha256_of(kept_sum, buf_span(&kept));
@@ -222,6 +236,21 @@ static void follow_merge(struct node *n)
 		k->unmerged_ms = now_ms;
 	atomic_store(&k->may_hand_out,
 	    !unmerged || now_ms - k->unmerged_ms > MERGE_PATIENCE_MS);
+}
+
+const struct peer *key_copies_unstored(struct node *n)
+{
+	for (size_t i = 0; is_on(n) && i < n->peers_n; i++) {
+		const struct peer *p = &n->peers[i];
+
+		if (p->copy.failing_ms != 0 &&
+		    clock_mono_ms() - p->copy.failing_ms >
+			2ULL * UNREADABLE_MS &&
+		    (p->copy.holder != p->id || p->copy.outdated) &&
+		    peers_is_heard(n, p->id))
+			return p;
+	}
+	return NULL;
 }
 
 void key_copies_run(struct node *n)

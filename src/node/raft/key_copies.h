@@ -22,10 +22,12 @@ struct peer_copy {
 	uint64_t holder;    /* whose copy it has: the peer, a node that the peer
 			       is an heir of, or 0 if there is none */
 	uint64_t revision;
+	uint64_t unreadable_ms; /* since when every read has failed; or 0 */
 	uint8_t sum[SHA256_LEN];
 	struct key_source source;
 	bool outdated; /* the peer has said that it has another */
-	bool failing;  /* the file is damaged, or its last write failed */
+	/* Since when the file is damaged, or its writes fail; or 0. */
+	uint64_t failing_ms;
 	/* This node's copy, as the peer last said that it holds it. */
 	bool told;
 	uint8_t own_sum[SHA256_LEN];
@@ -46,6 +48,8 @@ struct key_copies {
 
 /* By the clock: follows the signer and the policy. */
 void key_copies_run(struct node *n);
+/* A peer whose copy this node has long failed to store; or NULL. */
+const struct peer *key_copies_unstored(struct node *n);
 void key_copies_close(struct node *n);
 
 /* Fills in the part of a status message that is for that peer. */

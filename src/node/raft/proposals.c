@@ -158,6 +158,9 @@ static void answer(const struct proposal *p, enum code rc, const char *why)
 static void fail(
     struct node *n, struct proposal *p, enum code rc, const char *why)
 {
+	if (p->kind == PROPOSAL_ISSUE && rc != E_DENIED && rc != E_INVAL &&
+	    rc != E_EXHAUSTED)
+		failures_add(&n->failures, why, clock_mono_ms());
 	proposal_remove(n, p);
 	answer(p, rc, why);
 	proposal_free(p);
@@ -640,6 +643,8 @@ static void answer_journaled(struct node *n)
 		if (p->state != PROPOSAL_JOURNALED)
 			continue;
 		proposal_remove(n, p);
+		if (rc != E_OK)
+			failures_add(&n->failures, e.text, clock_mono_ms());
 		if (rc != E_OK || deliver(n, p, p->issue, &e) != E_OK)
 			answer(p, e.code, e.text);
 		else
@@ -655,6 +660,7 @@ enum code proposals_sign(struct node *n, struct err *e)
 	enum code rc;
 
 	while ((rc = signer_receive(n->signer, &a, e)) == E_OK) {
+		n->proposals.signer_answers++;
 		p = proposal_by_id(n, a.id);
 		if (p != NULL && p->state == PROPOSAL_SIGNING)
 			on_signed(n, p, &a);

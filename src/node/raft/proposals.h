@@ -59,7 +59,8 @@ struct proposals { /* proposals.c alone writes here */
 	struct proposal *oldest, *newest;
 	size_t n, to_sign_n, to_propose_n, journaled_n;
 	uint64_t last_id;
-	uint64_t issued;          /* certificates released */
+	uint64_t issued; /* certificates released */
+	uint64_t signer_answers;
 	struct buf issuer_cert;   /* whose leaves were given out last */
 	struct pki_issuer issuer; /* what was read from it, and borrows */
 };

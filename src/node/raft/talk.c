@@ -245,6 +245,7 @@ void talk_status(struct node *n)
 	s->published = publish_upto(n);
 	s->crls_lacking = publish_leaves_behind(n);
 	s->backup_s = n->backups.last_s;
+	s->promises = &n->promises;
 	s->links = links;
 	s->links_n = peers_links(n, links);
 	s->heads = heads;
@@ -295,6 +296,14 @@ static void note_head(struct peer *p, const struct ca_signed_head *newest)
 	memcpy(p->promotion.sig, newest->by[0].sig, CA_HEAD_SIG_LEN);
 }
 
+static void note_promises(
+    struct peer *p, const struct promises *said, bool stands_still)
+{
+	p->promises = said != NULL ? *said : (struct promises){0};
+	p->promises_ms = said != NULL ? clock_mono_ms() : 0;
+	p->stands_still = stands_still;
+}
+
 static void on_status(
     struct node *n, struct peer *p, const struct wire_status *s)
 {
@@ -329,6 +338,7 @@ static void on_status(
 	p->refused = s->refused;
 	p->published = s->published;
 	p->crls_lacking = s->crls_lacking;
+	note_promises(p, s->promises, false);
 	level_hear(p, s);
 	stop_heard(p, s);
 	backups_hear(n, s->backup_s);
@@ -391,8 +401,8 @@ static enum code on_message(
 	struct err bad = {0};
 	enum code rc = wire_mesh_decode(buf_span(&ev->payload), &w, &mem, &bad);
 
-	/* Nobody waits for a node that has removed this one. */
-	if (rc != E_OK || w.kind != WIRE_REMOVAL)
+	/* Nobody waits for a node that has removed this one, or stands still. */
+	if (rc != E_OK || (w.kind != WIRE_REMOVAL && w.kind != WIRE_STALLED))
 		p->heard_ms = clock_mono_ms();
 	if (rc == E_NOMEM)
 		return E_OK; /* as if it were lost */
@@ -406,6 +416,7 @@ static enum code on_message(
 	case WIRE_HELLO: hello_hear(n, p, &w.u.hello); break;
 	case WIRE_CHUNK: rc = snapshot_in_chunk(n, p->id, &w.u.chunk, e); break;
 	case WIRE_ACK: snapshot_out_ack(n, p, &w.u.ack); break;
+	case WIRE_STALLED: note_promises(p, &w.u.stalled, true); break;
 	case WIRE_REMOVAL: removed_hear(p, &w.u.removal); break;
 	}
 	wire_free(mem);

@@ -3,7 +3,10 @@
 
 /** @typedef {'good' | 'warn' | 'bad' | 'quiet'} Mood */
 /** @typedef {[mood: Mood, words: string]} State */
-/** @typedef {{ mood: Mood, label: string, title: string, summary: string, text: string, next: string | null }} Health */
+/**
+ * @typedef {{ mood: Mood, label: string, title: string, summary: string, text: string, next: string | null,
+ *   layer: string | null }} Health
+ */
 
 /**
  * @typedef {{ id: number, cluster: string, mesh_address: string, state: string, self: boolean,
@@ -25,7 +28,7 @@
  *   level: number | null, quorum: boolean, applied: number, signed_index: number,
  *   issuing_why: string, issuing_alarm: boolean, split_brain: boolean, removed_by: number[], offline: Offline,
  *   members: Member[], health: Health, advice: Advice[], crls: Crl[], ends: Expiry[], federation: Federated[],
- *   suspended: { node: number, issuers: string[] }[] }} Status
+ *   suspended: { node: number, issuers: string[] }[], deliberate: { cluster: string, since: string }[] }} Status
  */
 
 /**

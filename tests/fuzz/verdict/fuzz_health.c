@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	json_t *health = health_of(status);
 	const char *state = json_string_value(json_object_get(health, "state"));
 
-	HOLDS(state != NULL && json_object_size(health) == 7);
+	HOLDS(state != NULL && json_object_size(health) == 8);
 	HOLDS(strcmp(state, "healthy") != 0 ||
 	      (json_is_true(json_object_get(status, "quorum")) &&
 		  json_array_size(json_object_get(status, "alarms")) == 0));

@@ -128,11 +128,30 @@ TEST(a_withdrawn_certificate_is_not_written_until_the_next_comes)
 	assert_string_equal(fake_body("PATCH"), "{}");
 }
 
-TEST(a_deletion_or_another_namespace_causes_no_write)
+TEST(a_filled_secret_that_is_deleted_is_an_alarm_until_it_is_back)
 {
 	filled();
 	event("DELETED", "istio-system", "3");
 	tick(200);
+	fake_answer("PATCH", 404, "secrets \"istiod-tls\" not found");
+	assert_non_null(strstr(istiod_tls_refusal(&tls), "it was deleted"));
+	event("ADDED", "istio-system", "4");
+	tick(200);
+	fake_answer("PATCH", 200, AT("5"));
+	assert_string_equal(istiod_tls_refusal(&tls), "");
+}
+
+TEST(a_secret_that_an_earlier_process_filled_is_missed_too)
+{
+	tls.needed = true;
+	watching();
+	fake_answer("PATCH", 404, "secrets \"istiod-tls\" not found");
+	assert_non_null(strstr(istiod_tls_refusal(&tls), "it was deleted"));
+}
+
+TEST(another_namespace_causes_no_write)
+{
+	filled();
 	event("MODIFIED", "other", "4");
 	tick(200);
 	assert_int_equal(writes(), 0);

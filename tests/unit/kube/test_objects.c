@@ -651,6 +651,56 @@ TEST(a_restore_is_remembered_across_restarts_until_its_roots_are_deleted)
 	assert_false(objects_were_restored(o));
 }
 
+static unsigned has_no_flaw(void *ctx, struct span roots)
+{
+	(void)ctx;
+	(void)roots;
+	return 0;
+}
+
+/* kubectl has made our ConfigMap again, and another process finds these roots
+ * in it. */
+static void restart_with_restored_roots(const char *roots)
+{
+	json_t *map, *list;
+	char *text;
+
+	want("ROOT\n", "CRL\n");
+	listed(TWO);
+	map = json_loads(fake_body("shop/" ROOTS), 0, NULL);
+	list = json_pack("{s:{s:s}, s:[o]}", "metadata", "resourceVersion",
+	    "11", "items", map);
+	json_object_update_new(json_object_get(map, "metadata"),
+	    json_loads("{\"namespace\":\"shop\",\"resourceVersion\":\"11\","
+		       "\"managedFields\":[{\"manager\":\"kubectl\",\"fieldsV1\":"
+		       "{\"f:data\":{\"f:root-cert.pem\":{}}}}]}",
+		0, NULL));
+	json_object_set_new(
+	    map, "data", json_pack("{s:s}", "root-cert.pem", roots));
+	text = json_dumps(list, 0);
+	after_each();
+	before_each();
+	objects_judge(o, has_no_flaw, NULL);
+	want("ROOT\n", "CRL\n");
+	found(TWO, text, NONE);
+	later(1);
+	free(text);
+	json_decref(list);
+}
+
+TEST(our_roots_that_a_backup_brought_back_are_adopted)
+{
+	restart_with_restored_roots("ROOT\n");
+	assert_int_equal(fake_asked_n("east/" ROOTS), 1);
+	alarm_says(NULL);
+}
+
+TEST(roots_that_another_ca_wrote_below_our_annotation_are_left_alone)
+{
+	restart_with_restored_roots("THEIR ROOT\n");
+	assert_int_equal(fake_asked_n(ROOTS), 0);
+}
+
 TEST(nothing_is_written_before_istios_bundle_is_listed)
 {
 	objects_bundles(o, "v1");

@@ -15,3 +15,4 @@ LDFLAGS_test_restart := -Wl,--wrap=clock_unix_ms
 LDFLAGS_test_merge := -Wl,--wrap=store_applied,--wrap=store_durable_applied
 LDFLAGS_test_stale := -Wl,--wrap=clock_mono_ms,--wrap=store_applied
 LDFLAGS_test_istiod := -Wl,--wrap=clock_mono_ms,--wrap=kube_serving_withdraw
+LDFLAGS_test_evidence := -Wl,--wrap=clock_mono_ms

@@ -268,3 +268,21 @@ TEST(an_unreadable_page_is_damage_and_truncates_nothing)
 	reopen();
 	assert_true(has(1) && has(3) && !journal_is_damaged(j));
 }
+
+TEST(a_prepared_journal_begins_without_a_new_descriptor)
+{
+	struct rlimit had;
+	enum code rc;
+
+	MUST(journal_prepare(j, &err));
+	assert_int_not_equal(access(path, F_OK), 0);
+	append(1);
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &had), 0);
+	assert_int_equal(
+	    setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, had.rlim_max}), 0);
+	rc = journal_sync(j, &err);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &had), 0);
+	assert_int_equal(rc, E_OK);
+	reopen();
+	assert_true(has(1));
+}

@@ -39,6 +39,9 @@
 	"'},{'cluster':'south','workloads':['c/d'],'cause':'" second "'}]"
 #define SUSPENDED                                                              \
 	"'suspended':[{'node':2,'cluster':'west'}],'suspended_published':true"
+#define PROMISED(promises)                                                     \
+	"'members':[" SELF "," PEER(                                           \
+	    "'reachable':true,'issuing':true,'promises':{" promises "}") "]"
 #define CUT_OFF(cluster)                                                       \
 	"'cut_off':{'workloads':1,'pods':[{'cluster':'" cluster "'}]}"
 
@@ -82,8 +85,8 @@ static const struct {
      "'other_chain':true}],'alarms':['a'],'advice':[" ALARM(
 	 "corporate_crl") "]," ANCHOR("true"),
 	"degraded", "of corporate_crl", "Fix"},
-    {"'not_asked':[{'id':2}]", "healthy", "1 of the 2 nodes did not answer",
-	NULL},
+    {PROMISED("'issuance':{'kept':'yes'}") ",'not_asked':[{'id':2}]", "healthy",
+	"1 of the 2 nodes did not answer", NULL},
     {"'members':[" SELF
      "," PEER("'reachable':true") "],'cut_off':{'workloads':1}",
 	"degraded", "no longer trusted",
@@ -128,6 +131,19 @@ static const struct {
 				  "reachable':true,'issuing_why':'w'}]",
 	"degraded", "are not issuing certificates; node 3 says: w",
 	"issuer rotate"},
+    {PROMISED("'issuance':{'kept':'yes'}"), "healthy", "being issued", NULL},
+    {PROMISED("'issuance':{'kept':'unknown','cause':'c'}"), "degraded",
+	"not known whether node 2 (west) works: c", "ask that node"},
+    {PROMISED("'issuance':{'kept':'no','reason':'of_a_later_release'}"),
+	"degraded", "not known whether node 2", "ask that node"},
+    {PROMISED("'issuance':{'kept':'no','reason':'cpu','cause':'late'},"
+	      "'revocation':{'kept':'no','reason':'disk','cause':'frozen'}"),
+	"degraded", "node 2 (west) cannot store and sign a revocation: frozen",
+	"volume"},
+    {PROMISED("'proxies':{'kept':'no','reason':'publishing','cause':'c'}"),
+	"degraded", "at node 2 (west), c", "health-checks.md"},
+    {"'not_asked':[{'id':2}]", "degraded", "did not answer this command",
+	"ask that node"},
 };
 
 static json_t *parse(const char *members)

@@ -81,6 +81,25 @@ static void vouched(struct sample *s, struct wire_vouched *v)
 		raw(s, v->proof.hash[i], SHA256_LEN);
 }
 
+static void text(struct sample *s, char *v, size_t max)
+{
+	struct span said = span_str(v);
+
+	name(s, &said, max);
+	if (s->told == NULL)
+		(void)span_copy(v, max + 1, said);
+}
+
+static void promises(struct sample *s, struct promises *all)
+{
+	for (size_t i = 0; i < PROMISE_KINDS; i++) {
+		ONE_OF(all->of[i].kept, 0, KEPT_UNKNOWN + 1);
+		U64(all->of[i].age_ms);
+		text(s, all->of[i].alarm, PROMISE_ALARM_MAX);
+		text(s, all->of[i].cause, PROMISE_CAUSE_MAX);
+	}
+}
+
 static void status_level(struct sample *s, struct wire_status *t)
 {
 	struct ca_confirmation *c;
@@ -113,6 +132,7 @@ static void status(struct sample *s, struct wire_status *t)
 	struct wire_vouched *v;
 	struct span *crls;
 	struct wire_link *links;
+	struct promises *made;
 
 	U64(t->applied);
 	U64(t->tree_size);
@@ -153,6 +173,10 @@ static void status(struct sample *s, struct wire_status *t)
 	    many(s, t->crl_published, t->crl_published_n, sizeof(*crls));
 	for (size_t i = 0; i < t->crl_published_n; i++)
 		fixed(s, &crls[i], CA_KEY_ID_LEN);
+	if ((s->told != NULL || s->promises) && there(s, t->promises)) {
+		t->promises = made = many(s, t->promises, 1, sizeof(*made));
+		promises(s, made);
+	}
 }
 
 static void chunk(struct sample *s, struct wire_chunk *c)
@@ -203,6 +227,7 @@ static void mesh(struct sample *s, struct wire_mesh *m)
 		FLAG(m->u.ack.failed);
 		U64(m->u.ack.have);
 		break;
+	case WIRE_STALLED: promises(s, &m->u.stalled); break;
 	case WIRE_REMOVAL:
 		FLAG(m->u.removal.recipient_removed);
 		FLAG(m->u.removal.sender_removed);

@@ -10,7 +10,11 @@ TEST(mesh_messages_come_back)
 		struct sample s;
 
 		sample_init(&s, seed);
-		sample_mesh(&s, (enum wire_mesh_kind)(1 + seed % 5), &in);
+		s.promises = true;
+		sample_mesh(&s,
+		    seed % 6 == 0 ? WIRE_STALLED
+				  : (enum wire_mesh_kind)(seed % 6),
+		    &in);
 		MUST(wire_mesh_encode(&a, &in, &err));
 		if (wire_mesh_decode(buf_span(&a), &out, &mem, &err) != E_OK)
 			fail_msg("seed %d: %s", (int)seed, err.text);

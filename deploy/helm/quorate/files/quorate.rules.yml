@@ -228,6 +228,18 @@ groups:
             Issuance stops one certificate lifetime earlier.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/certificate-expiry.md#impact-and-fix
 
+      - alert: QuorateNotHealthy
+        expr: >-
+          min by (job) (quorate_healthy) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the trust domain is not healthy"
+          description: >-
+            The first three lines of "quorate status" give the cause, what workloads notice, and
+            the next step.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#the-verdict
+
       - alert: QuorateAlarm
         expr: >-
           quorate_alarms > 0

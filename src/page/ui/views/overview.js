@@ -26,11 +26,13 @@ const SHAPES = {
 
 /** @param {Status} s */
 function verdictPanel(s) {
-  const { mood, title, text, summary, next } = s.health;
+  const { mood, title, text, summary, next, layer } = s.health;
   return h('section', { class: `panel verdict ${mood}` },
     svg('svg', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: SHAPES[mood] })),
     h('div', null, h('strong', null, title), next === null ? text : withCommands(`${summary} ${text}`),
-      next !== null && adviceOf(s).length === 0 && h('p', null, withCommands(next))));
+      next !== null && (layer !== null || adviceOf(s).length === 0) && h('p', null, withCommands(next)),
+      s.deliberate.map(({ cluster, since }) => h('p', null,
+        `Cluster ${cluster} has been blocked since ${minute(since)} UTC, so its pods get no certificates.`))));
 }
 
 /** @param {Status} s */
