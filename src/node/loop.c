@@ -103,8 +103,10 @@ static void note_state(struct node *n, const struct raft_ready *rd)
 	log_event(EV_raft_state, "role=%s term=%llu leader=%llu",
 	    raft_state_name(n->role), (unsigned long long)n->term,
 	    (unsigned long long)n->leader);
-	if (n->leader != 0)
-		proposals_resubmit(n);
+	if (n->leader == 0)
+		return;
+	proposals_resubmit(n);
+	n->next.duty_ms = 0; /* /readyz still says that there is no leader */
 }
 
 /* Sends first: followers write to their disks while this one does [10.2.1]. */
