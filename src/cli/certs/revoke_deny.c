@@ -96,8 +96,8 @@ enum code revoke_deny_guard(
 		return err_set(e, E_DENIED,
 		    "nothing was changed: %s looks like a gateway or "
 		    "another part of Istio, and its deny rule would stop all "
-		    "traffic through it at once; run quorate revoke with "
-		    "--force to do that",
+		    "traffic through it at once; to do that, add --force to "
+		    "quorate revoke",
 		    rule);
 	if ((states & 1U << DENY_UNKNOWN) != 0)
 		output_error(s->err,
