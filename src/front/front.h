@@ -383,6 +383,9 @@ struct front_ops {
 	/* The status's member deny_rules, for the caller to drop; rule may be
 	 * NULL.  Blocks for a turn of the loop.  May be NULL. */
 	struct json_t *(*deny_rules)(void *ctx, const char *rule);
+	/* Adds the members cut_off and unrenewed to a status, and waits so long
+	 * for fresh ones.  May be NULL.  Any thread. */
+	void (*census)(void *ctx, struct json_t *status, unsigned wait_ms);
 	/* As signer_next_keys.  Blocks for a turn of the loop. */
 	enum code (*next_keys)(void *ctx, uint32_t key_kind,
 	    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN],
@@ -491,8 +494,9 @@ void front_stop(struct front *f, unsigned drain_ms);
 
 /* http_probe of the gRPC port.  E_NOTFOUND: it is not open.  Any thread. */
 enum code front_probe(struct front *f, unsigned ms, struct err *e) MUST_CHECK;
-/* The verdict of GET /v1/status, from its parts.  It takes deny_rules. */
-bool front_is_healthy(const struct front_status *s, const struct ca_view *v,
-    struct json_t *deny_rules);
+/* All that the verdict reads of GET /v1/status, but for what the deny rules and
+ * the census add.  v may be NULL. */
+struct json_t *front_status_json(
+    const struct front_status *s, const struct ca_view *v);
 
 #endif

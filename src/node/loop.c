@@ -25,6 +25,7 @@
 #include "node/joining.h"
 #include "node/kube/istiod.h"
 #include "node/kube/pods.h"
+#include "node/observe/census.h"
 #include "node/observe/history_file.h"
 #include "node/observe/indexer.h"
 #include "node/observe/own_address.h"
@@ -616,6 +617,7 @@ static enum code run(struct node *n, struct err *e)
 		rc = fence_review(n, e);
 	history_file_save(n);
 	indexer_stop(n);
+	census_stop(n->census);
 	return rc == E_OK ? integrity_stop(n, e) : rc;
 }
 

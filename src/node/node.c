@@ -14,6 +14,7 @@
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
+#include "node/observe/census.h"
 #include "node/observe/indexer.h"
 #include "node/observe/process_metrics.h"
 #include "node/observe/own_address.h"
@@ -231,6 +232,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .published = publish_upto,
 	    .lacking = publish_lacking,
 	    .deny_rules = deny_status,
+	    .census = census_add,
 	    .clock_off = report_clock_off,
 	    .turns = probes_loop_turns,
 	    .ready = report_ready,
@@ -301,7 +303,8 @@ static enum code open_parts(
 	n->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (n->wake_fd < 0)
 		return err_set(e, E_IO, "eventfd: %s", strerror(errno));
-	if ((n->search_index = search_index_new()) == NULL)
+	if ((n->search_index = search_index_new()) == NULL ||
+	    (n->census = census_new(n)) == NULL)
 		return err_nomem(e);
 	held_crls_load(n);
 	if ((rc = offline_crls_load(n, e)) != E_OK)
@@ -360,6 +363,7 @@ void node_close(struct node *n)
 	if (n->front != NULL)
 		front_drain(n->front, 0);
 	indexer_stop(n);
+	census_stop(n->census);
 	search_index_free(n->search_index);
 	proposals_close(n); /* answers api_cert.c too */
 	api_cert_close(n);
@@ -374,6 +378,7 @@ void node_close(struct node *n)
 	if (n->front != NULL)
 		front_stop(n->front, 0);
 	probes_free(n);
+	census_free(n->census);
 	deny_close(n);
 	recent_changes_free(&n->recent_changes);
 	token_keys_close(n);

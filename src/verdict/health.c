@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "verdict/health_facts.h"
+#include "verdict/refusals.h"
 #include "json/json.h"
 
 #define RUNBOOKS "docs/runbooks/"
@@ -346,6 +347,18 @@ static void judge_unknown(const struct verdict *v)
 	    "look at its log.");
 }
 
+static void judge_pods_unknown(const struct verdict *v)
+{
+	judge(v, DEGRADED, "Unknown",
+	    "node %llu (%s) does not know whether any pods are cut off: %s",
+	    v->f->id, v->f->cluster, v->f->cut_off_why);
+	put(v, "title", "It is not known whether any pods are cut off");
+	put(v, "text", "Certificates are being issued.");
+	put(v, "next",
+	    "Wait a minute. If this stays, run `quorate doctor`, which checks "
+	    "the pods that run.");
+}
+
 static void judge_healthy(const struct verdict *v)
 {
 	size_t n = v->f->reachable;
@@ -671,6 +684,8 @@ static void choose(const struct verdict *v)
 		judge_alarms(v);
 	else if (f->unknown.node != 0)
 		judge_unknown(v);
+	else if (f->cut_off_why[0] != '\0')
+		judge_pods_unknown(v);
 	else
 		judge_healthy(v);
 }
@@ -711,10 +726,7 @@ json_t *health_rule_target(const char *rule)
 	const char *ns = strstr(rule, "/ns/");
 	const char *sa = ns != NULL ? strstr(ns + 4, "/sa/") : NULL;
 
-	if (sa == NULL)
-		return json_string(rule);
-	ns += 4;
-	return strcmp(sa, "/sa/*") == 0
-		   ? json_sprintf("namespace %.*s", (int)(sa - ns), ns)
-		   : json_sprintf("%.*s/%s", (int)(sa - ns), ns, sa + 4);
+	return sa != NULL && strcmp(sa, "/sa/*") == 0
+		   ? json_sprintf("namespace %.*s", (int)(sa - ns - 4), ns + 4)
+		   : workload_name(rule);
 }

@@ -8,8 +8,7 @@
 #include <stdbool.h>
 
 /* The member `health` of GET /v1/status (docs/reference/http-api.md), from the
- * other members.  The status may be of any release.  It may also have
- * `cut_off` and `unrenewed`, which only the command finds out.
+ * other members.  The status may be of any release.
  * NULL: out of memory. */
 json_t *health_of(const json_t *status);
 

@@ -3,28 +3,7 @@
 #include <string.h>
 
 #include "json/suspension.h"
-
-static const char *text(const json_t *o, const char *name)
-{
-	const char *s = json_string_value(json_object_get(o, name));
-
-	return s != NULL ? s : "";
-}
-
-static bool has(const json_t *o, const char *name, const char *value)
-{
-	return strcmp(text(o, name), value) == 0;
-}
-
-static bool says(const json_t *o, const char *name)
-{
-	return json_is_true(json_object_get(o, name));
-}
-
-static json_int_t number(const json_t *o, const char *name)
-{
-	return json_integer_value(json_object_get(o, name));
-}
+#include "verdict/lookup.h"
 
 static const json_t *promise_of(const json_t *m, enum promise_kind kind)
 {
@@ -375,6 +354,7 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	    .offline_since = text(offline, "since"),
 	    .offline_closes = text(offline, "closes"),
 	    .cut_off = (size_t)number(cut_off, "workloads"),
+	    .cut_off_why = text(status, "cut_off_why"),
 	    .lack_root = says(cut_off, "all_lack_root"),
 	    .cut_off_first = text(cut_off, "first"),
 	    .cut_off_until = text(cut_off, "until")};

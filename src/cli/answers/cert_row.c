@@ -1,5 +1,7 @@
 #include "cli/answers/cert_row.h"
 
+#include <string.h>
+
 #include "base/clock.h"
 #include "base/values.h"
 #include "cli/answers/reading.h"
@@ -97,6 +99,21 @@ uint64_t cert_row_end_s(const struct cert_row *c)
 	uint64_t ms = 0;
 
 	return time_read(span_str(c->not_after), &ms) ? ms / 1000 : 0;
+}
+
+struct mesh_cert cert_row_in_mesh(const struct cert_row *c)
+{
+	uint64_t ms;
+
+	return (struct mesh_cert){.cluster = span_str(c->cluster),
+	    .uri = span_str(c->uri),
+	    .pod = span_str(c->pod_name[0] != '\0' ? c->pod_name : c->machine),
+	    .ztunnel = span_str(c->agent_name),
+	    .issuer = c->issuer,
+	    .issued_ms = time_read(span_str(c->time), &ms) ? ms : 0,
+	    .until_s = cert_row_end_s(c),
+	    .revoked = c->is_revoked,
+	    .by_token = strcmp(c->via, "cert") != 0};
 }
 
 bool cert_row_is_valid(const struct cert_row *c)

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "cli/answers/yes_no.h"
+#include "verdict/refusals.h"
 
 struct cert_row {
 	const char *serial, *issuer, *issuer_name, *pem, *issuer_pem;
@@ -59,6 +60,7 @@ struct cert_page cert_page_of(const json_t *answer);
 struct cert_row cert_row_of(const json_t *row);
 struct cert_row cert_row_at(const json_t *rows, size_t i);
 
+struct mesh_cert cert_row_in_mesh(const struct cert_row *c);
 /* 0 if the node has given no valid time. */
 uint64_t cert_row_end_s(const struct cert_row *c);
 /* Is it neither expired nor revoked? */

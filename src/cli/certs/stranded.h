@@ -25,6 +25,11 @@ struct stranded_pod stranded_pod_at(const json_t *rows, size_t i);
 enum code stranded_find(struct session *s, const struct node_status *status,
     json_t **out, struct err *e) MUST_CHECK;
 
+/* The same as the member `cut_off` of a status, which is the caller's.
+ * *partial: it could not read all. */
+enum code stranded_cut_off(struct session *s, const struct node_status *status,
+    json_t **out, bool *partial, struct err *e) MUST_CHECK;
+
 /* The same for a change that is only planned, after which peers would refuse
  * the certificates that pass the test.  *partial: it could not read all. */
 typedef bool stranded_test(const void *arg, const struct cert_row *cert);
@@ -39,12 +44,8 @@ json_t *stranded_unrevocable(
 
 void stranded_print(FILE *f, const json_t *rows);
 
-/* Is that certificate's issuer revoked, or its root dropped? */
-bool stranded_is_untrusted(
-    const struct node_status *status, const struct cert_row *cert);
-
 /* Has a forced root rotation dropped the root of that certificate? */
 bool stranded_root_is_gone(
-    const struct node_status *status, const struct cert_row *cert);
+    const struct node_status *status, const struct cert_row *row);
 
 #endif

@@ -5,9 +5,10 @@
 
 #include "cli/session/session.h"
 
-/* Appends the rows of `unrenewed` (docs/reference/http-api.md).
+/* Appends the rows of `unrenewed` (docs/reference/http-api.md).  *partial: it
+ * could not read all certificates.
  * Errors: E_EXHAUSTED if it found none in a cluster, but could not read all. */
 enum code unrenewed_add(struct session *s, const struct node_status *status,
-    json_t *rows, struct err *e) MUST_CHECK;
+    json_t *rows, bool *partial, struct err *e) MUST_CHECK;
 
 #endif

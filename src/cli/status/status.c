@@ -31,37 +31,6 @@ static void add_own_end(json_t *o, const struct session *s)
 			0));
 }
 
-/* As health_of() takes it, with the `pods` that are probably still running. */
-static json_t *cut_off_json(const json_t *stranded)
-{
-	json_auto_t *pods = json_array(), *workloads = json_object();
-	json_t *row;
-	json_t *replaced = json_array();
-	const char *until = "";
-	bool lack_root = true;
-	size_t i;
-
-	json_array_foreach(stranded, i, row)
-	{
-		struct stranded_pod pod = stranded_pod_at(stranded, i);
-
-		if (pod.replaced) {
-			json_array_append(replaced, row);
-			continue;
-		}
-		json_array_append(pods, row);
-		lack_root &= pod.lacks_root;
-		json_set(workloads, pod.workload, json_true());
-		if (strcmp(pod.until, until) > 0)
-			until = pod.until;
-	}
-	return json_pack("{s:I, s:s, s:s, s:b, s:O, s:o}", "workloads",
-	    (json_int_t)json_object_size(workloads), "first",
-	    stranded_pod_at(pods, 0).workload, "until", until, "all_lack_root",
-	    lack_root && json_array_size(pods) > 0, "pods", pods,
-	    "probably_replaced", replaced);
-}
-
 static void add_unknown(json_t *o, const char *what, struct err *why)
 {
 	err_wrap(why, why->code, "it is not known which %s", what);
@@ -69,13 +38,69 @@ static void add_unknown(json_t *o, const char *what, struct err *why)
 	    json_object_get(o, "alarms"), json_span(span_str(why->text)));
 }
 
+static size_t listed_pods(const json_t *cut_off)
+{
+	return json_array_size(json_object_get(cut_off, "pods"));
+}
+
+static size_t more_pods(const json_t *cut_off)
+{
+	return (size_t)json_integer_value(
+	    json_object_get(cut_off, "more_pods"));
+}
+
+/* The node has read all certificates, and lists only some pods.  The command
+ * lists all that it finds, but reads only the newest certificates. */
+static void add_cut_off(
+    struct session *s, json_t *o, const struct node_status *st)
+{
+	json_t *nodes = json_object_get(o, "cut_off"), *own, *pods;
+	struct err why = {0};
+	bool partial;
+	enum code rc = stranded_cut_off(s, st, &own, &partial, &why);
+
+	(void)json_object_del(o, "cut_off_why");
+	if (!json_is_object(nodes) || (rc == E_OK && !partial)) {
+		json_set(o, "cut_off", rc == E_OK ? own : json_null());
+		if (rc != E_OK)
+			add_unknown(o,
+			    "pods hold certificates that proxies refuse", &why);
+		return;
+	}
+	pods = json_object_get(own, "pods");
+	if (more_pods(nodes) > 0 && json_array_size(pods) > listed_pods(nodes)) {
+		size_t all = listed_pods(nodes) + more_pods(nodes);
+
+		json_set(nodes, "more_pods",
+		    json_u64(all > json_array_size(pods)
+				 ? all - json_array_size(pods)
+				 : 0));
+		json_set(nodes, "pods", json_incref(pods));
+	}
+	json_decref(own);
+}
+
+static void add_unrenewed(
+    struct session *s, json_t *o, const struct node_status *st)
+{
+	bool node_knows = json_is_object(json_object_get(o, "cut_off"));
+	json_auto_t *own = json_array();
+	struct err why = {0};
+	bool partial;
+	enum code rc = unrenewed_add(s, st, own, &partial, &why);
+
+	if (node_knows && (rc != E_OK || partial))
+		return;
+	json_set(o, "unrenewed", json_incref(own));
+	if (rc != E_OK)
+		add_unknown(o, "workloads can no longer renew", &why);
+}
+
 /* Adds to one node's status what the others and the log know, and judges it.
  * Free *out also after an error. */
 static enum code judge(
     struct session *s, json_t *o, struct node_status **out, struct err *e)
 {
-	struct err why = {0};
-	json_t *stranded = NULL;
 	const struct node_status *st;
 	enum code rc = others_add(s, o, STATUS_PATH, e);
 
@@ -86,17 +111,9 @@ static enum code judge(
 	st = *out;
 	if (!st->quorum.yes)
 		s->local = st; /* its own log is all that the node knows */
-	if (stranded_find(s, st, &stranded, &why) == E_OK) {
-		json_set(o, "cut_off", cut_off_json(stranded));
-	} else {
-		add_unknown(
-		    o, "pods hold certificates that proxies refuse", &why);
-		json_set(o, "cut_off", json_null());
-	}
+	add_unrenewed(s, o, st);
+	add_cut_off(s, o, st);
 	json_set(o, "unrevocable", stranded_unrevocable(s, st));
-	json_set(o, "unrenewed", json_array());
-	if (unrenewed_add(s, st, json_object_get(o, "unrenewed"), &why) != E_OK)
-		add_unknown(o, "workloads can no longer renew", &why);
 	s->local = NULL;
 	json_set(o, "health", health_of(o));
 	return json_failed(o) ? err_nomem(e) : E_OK;

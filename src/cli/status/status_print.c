@@ -267,8 +267,11 @@ static void print_root_removed(FILE *f, const struct node_status *st)
 							  : "");
 }
 
-static void print_pods(FILE *f, const json_t *rows, bool all)
+static void print_pods(FILE *f, const json_t *cut_off, bool all)
 {
+	const json_t *rows = json_object_get(cut_off, "pods");
+	json_int_t more =
+	    json_integer_value(json_object_get(cut_off, "more_pods"));
 	json_auto_t *shown = json_array();
 	size_t n = json_array_size(rows);
 
@@ -282,6 +285,10 @@ static void print_pods(FILE *f, const json_t *rows, bool all)
 	}
 	if (json_array_size(shown) < n)
 		(void)fprintf(f, "--all lists %zu more.\n", n - PODS_SHOWN);
+	if (more > 0)
+		(void)fprintf(f,
+		    "Another %lld are listed once you have restarted these.\n",
+		    more);
 }
 
 /* The verdict may have named the only one. */
@@ -399,7 +406,7 @@ void status_print(FILE *f, const struct node_status *st, bool all)
 	print_verdict(f, json_object_get(o, "health"));
 	print_deliberate(f, json_object_get(o, "deliberate"));
 	print_not_asked(f, st);
-	print_pods(f, json_object_get(cut_off, "pods"), all);
+	print_pods(f, cut_off, all);
 	print_replaced(f, json_object_get(cut_off, "probably_replaced"));
 	print_root_removed(f, st);
 	print_unrenewed(f, o);

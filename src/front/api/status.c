@@ -24,6 +24,7 @@
 #include "pki/shared_limits.h"
 
 #define DROPS_SHOWN_MS 600000
+#define CENSUS_WAIT_MS 100
 
 /* ---- GET /v1/status ---- */
 
@@ -472,28 +473,18 @@ static void add_witnesses(
 	}
 }
 
-/* All that the verdict reads, but for the deny rules. */
-static json_t *judged_json(const struct front_status *s, const struct ca_view *v)
+json_t *front_status_json(const struct front_status *s, const struct ca_view *v)
 {
 	json_t *o = status_json(s);
 
 	add_witnesses(json_object_get(o, "members"), s, v);
 	json_set(o, "hierarchy", hierarchy_json(v));
+	json_set(o, "changed_clusters", changed_clusters_json(s, v));
 	json_set(o, "suspended",
 	    json_suspensions(v, &s->suspended, clock_unix_ms() / 1000));
 	json_set(
 	    o, "suspended_published", json_boolean(s->suspended_published));
 	return o;
-}
-
-bool front_is_healthy(
-    const struct front_status *s, const struct ca_view *v, json_t *deny_rules)
-{
-	json_auto_t *o = judged_json(s, v), *health = NULL;
-
-	json_set(o, "deny_rules", deny_rules);
-	health = json_failed(o) ? NULL : health_of(o);
-	return span_eq_str(json_text(health, "state"), "healthy");
 }
 
 enum code keys_get(struct exchange *x, struct err *e)
@@ -524,7 +515,7 @@ enum code status_get(struct exchange *x, struct err *e)
 		return err_nomem(e);
 	x->front->ops.status(x->front->ops.ctx, s);
 	x->applied = s->applied;
-	o = judged_json(s, x->view);
+	o = front_status_json(s, x->view);
 	x->front->ops.signed_head(x->front->ops.ctx, &newest);
 	json_set(o, "sds_subscribers",
 	    json_pack("{s:o, s:o}", "rootca",
@@ -533,7 +524,6 @@ enum code status_get(struct exchange *x, struct err *e)
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "clock_ms", json_u64(clock_unix_ms()));
 	json_set(o, "warnings", warnings_json(s, x->view));
-	json_set(o, "changed_clusters", changed_clusters_json(s, x->view));
 	json_set(o, "federation", federation_json(s, x->view));
 	json_set(o, "crl_notices", notices_json(&x->front->ops));
 	json_set(o, "clients", clients_json(x->front->http));
@@ -541,6 +531,8 @@ enum code status_get(struct exchange *x, struct err *e)
 		json_set(o, "deny_rules",
 		    x->front->ops.deny_rules(
 			x->front->ops.ctx, exchange_query(x, "deny_rule")));
+	if (x->front->ops.census != NULL)
+		x->front->ops.census(x->front->ops.ctx, o, CENSUS_WAIT_MS);
 	json_set(o, "health", health_of(o));
 	rc = json_finish(x, o, e);
 	free(s);

@@ -181,6 +181,7 @@ struct node {
 	struct promises promises;      /* as the peers are told */
 	unsigned promises_basis;       /* own_promises_watch */
 	struct probes *_Atomic probes; /* NULL: not started yet */
+	struct census *census;
 };
 
 #endif

@@ -5,9 +5,12 @@
 
 #include "base/alarms.h"
 #include "base/metrics.h"
+#include "json/json.h"
 #include "node/core/node.h"
 #include "node/kube/deny.h"
+#include "node/observe/census.h"
 #include "node/observe/report.h"
+#include "verdict/health.h"
 
 static void set_alarms(const struct front_status *status)
 {
@@ -40,6 +43,18 @@ static void set_promises(const struct promises *all)
 	metric_set_series(M_promise_kept, series, made);
 }
 
+static bool is_healthy(struct node *n, const struct front_status *status)
+{
+	json_auto_t *o = front_status_json(status, n->view), *health = NULL;
+
+	json_set(o, "deny_rules", deny_report(n));
+	census_add(n, o, 0);
+	if (json_is_null(json_object_get(o, "cut_off")))
+		n->next.alarms_ms = 0; /* it may be known in a moment */
+	health = json_failed(o) ? NULL : health_of(o);
+	return span_eq_str(json_text(health, "state"), "healthy");
+}
+
 void alarm_gauge_set(struct node *n, bool with_verdict)
 {
 	struct front_status *status = calloc(1, sizeof(*status));
@@ -56,9 +71,7 @@ void alarm_gauge_set(struct node *n, bool with_verdict)
 	if (with_verdict) {
 		set_alarms(status);
 		set_promises(&n->promises);
-		metric_set(M_healthy,
-		    n->view != NULL &&
-			front_is_healthy(status, n->view, deny_report(n)));
+		metric_set(M_healthy, n->view != NULL && is_healthy(n, status));
 	}
 	free(status);
 }

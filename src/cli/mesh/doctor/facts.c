@@ -62,7 +62,7 @@ static void read_refused(struct facts *f, struct session *s)
 	f->stranded = json_incref(stranded);
 	f->unrenewed = json_array();
 	/* `quorate status` says why this fails. */
-	(void)!unrenewed_add(s, f->status, f->unrenewed, &e);
+	(void)!unrenewed_add(s, f->status, f->unrenewed, &(bool){false}, &e);
 }
 
 static void read_ca(struct facts *f, struct cli_args *a)

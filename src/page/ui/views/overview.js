@@ -15,6 +15,7 @@ import { memberTable } from './nodes.js';
 /** @import { Crl, Mood, Status } from '../types.js' */
 
 const EXPIRIES_SHOWN = 6;
+const PODS_SHOWN = 20;
 const CHART_IDLE_MS = 10000;
 /** @type {Record<Mood, string>} */
 const SHAPES = {
@@ -30,9 +31,25 @@ function verdictPanel(s) {
   return h('section', { class: `panel verdict ${mood}` },
     svg('svg', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: SHAPES[mood] })),
     h('div', null, h('strong', null, title), next === null ? text : withCommands(`${summary} ${text}`),
-      next !== null && (layer !== null || adviceOf(s).length === 0) && h('p', null, withCommands(next)),
+      next !== null && (layer !== null || !!s.cut_off?.workloads || adviceOf(s).length === 0) && h('p', null, withCommands(next)),
       s.deliberate.map(({ cluster, since }) => h('p', null,
         `Cluster ${cluster} has been blocked since ${minute(since)} UTC, so its pods get no certificates.`))));
+}
+
+/** @param {Status} s */
+function cutOffPanel({ cut_off: cutOff }) {
+  if (cutOff === null || cutOff.pods.length === 0) return false;
+  const rows = cutOff.pods.slice(0, PODS_SHOWN);
+  const others = cutOff.pods.length + cutOff.more_pods - rows.length;
+  const ambient = cutOff.pods.some(pod => pod.ztunnel !== '');
+  return panel('Pods that need a new certificate', table(rows, [
+    ['Cluster', pod => pod.cluster],
+    ['Workload', pod => pod.workload],
+    ['Pod to restart', pod => pod.ztunnel === '' ? pod.pod : `${pod.ztunnel} (for ${pod.pod})`],
+  ]), hint(withCommands([
+    others > 0 ? `Not shown: ${count(others, 'more pod')}; run \`quorate status --all\`.` : '',
+    ambient ? 'Restarting a ztunnel drops the connections of its machine.' : '',
+    '`quorate doctor` checks which of these pods still run.'].join(' ').trim())));
 }
 
 /** @param {Status} s */
@@ -109,7 +126,7 @@ export async function overviewView(page) {
   const chart = h('div', null);
 
   verdict.setAttribute('role', 'status');
-  page.body.append(verdict, live(advicePanel), live(offlinePanel),
+  page.body.append(verdict, live(cutOffPanel), live(advicePanel), live(offlinePanel),
     h('div', { class: 'columns third' },
       live(s => panel('Connections', nodeMap(s))), live(s => panel('Nodes', memberTable(s, false)))),
     chart, h('div', { class: 'columns' }, live(crlPanel), live(expiryPanel)));
