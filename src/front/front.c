@@ -169,14 +169,16 @@ enum code front_set_endpoint_tls(struct front *f, enum front_profile profile,
 	    f->http, endpoint_protocols[profile], chain_pem, key_pem, e);
 }
 
-enum code front_probe(struct front *f, unsigned ms, struct err *e)
+enum code front_probe(struct front *f, uint16_t port, unsigned ms, struct err *e)
 {
+	const char *alpn = port == f->config.grpc_port ? "\002h2"
+			   : port == f->config.https_port ? "\010http/1.1" : NULL;
 	bool open;
 
 	pthread_mutex_lock(&f->open_lock);
 	open = !f->draining && f->grpc_n > 0;
 	pthread_mutex_unlock(&f->open_lock);
-	return open ? http_probe(f->http, f->config.grpc_port, ms, e)
+	return open ? http_probe(f->http, port, alpn, ms, e)
 		    : E_NOTFOUND;
 }
 

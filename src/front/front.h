@@ -87,6 +87,8 @@ struct front_member {
 	char mesh_address[300];
 	char state[16]; /* voter, learner, leaving, joining, removed */
 	bool self, leader, reachable;
+	/* Still reachable, but overdue, and connections to it fail. */
+	bool doubted;
 	bool shunned; /* an operator wants nobody to listen to it */
 	uint64_t match, applied, tree_size; /* as last heard */
 	int64_t clock_offset_ms;            /* peer minus self */
@@ -492,8 +494,9 @@ void front_drain(struct front *f, unsigned drain_ms);
 /* Drains f, unless that is done, and frees it.  No other thread may use f. */
 void front_stop(struct front *f, unsigned drain_ms);
 
-/* http_probe of the gRPC port.  E_NOTFOUND: it is not open.  Any thread. */
-enum code front_probe(struct front *f, unsigned ms, struct err *e) MUST_CHECK;
+/* http_probe of the gRPC, HTTPS or HTTP port.  E_NOTFOUND: it is not open.  Any
+ * thread. */
+enum code front_probe(struct front *f, uint16_t port, unsigned ms, struct err *e) MUST_CHECK;
 /* All that the verdict reads of GET /v1/status, but for what the deny rules and
  * the census add.  v may be NULL. */
 struct json_t *front_status_json(

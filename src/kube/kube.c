@@ -26,6 +26,7 @@
 #include "kube/served.h"
 #include "kube/token_keys.h"
 #include "kube/used.h"
+#include "kube/write_check.h"
 
 static const struct timeval tick = {.tv_usec = 200000};
 
@@ -54,6 +55,7 @@ struct kube {
 	struct pods *pods;
 	struct token_keys_source token_keys;
 	struct used identity;
+	struct write_check access;
 	struct others *others; /* NULL: no Service */
 	struct istiod_tls serving;
 	struct mirror *mirrors;
@@ -75,7 +77,7 @@ struct kube {
 	uint64_t current;
 	struct buf lacking[CONTENTS]; /* as of current */
 	bool has_crls;                /* those of wanted_age */
-	bool is_up, rests, awaits_migration;
+	bool is_up, rests, awaits_migration, is_denied;
 	char alarm[400], others_alarm[400], serving_alarm[400];
 	/* The thread's: */
 	struct kube_age age; /* of what objects has */
@@ -142,6 +144,7 @@ static bool are_same_crls(const struct kube_age *a, const struct kube_age *b)
 static void tell(struct kube *k, const struct err *e)
 {
 	const char *serving = serving_alarm(k);
+	const char *denial = write_check_denial(&k->access);
 	char why[400] = "";
 
 	if (e->code != E_OK)
@@ -150,6 +153,8 @@ static void tell(struct kube *k, const struct err *e)
 		snprintf(why, sizeof(why), "%s", lesser_alarm(k));
 	if (why[0] == '\0') /* last: it may stay for good, and must hide none */
 		objects_refusals(k->objects, why, sizeof(why));
+	if (why[0] == '\0')
+		text_fit(why, sizeof(why), "%s", denial);
 	metric_set(M_objects_behind, objects_behind(k->objects));
 	pthread_mutex_lock(&k->lock);
 	snprintf(k->alarm, sizeof(k->alarm), "%s", why);
@@ -158,6 +163,7 @@ static void tell(struct kube *k, const struct err *e)
 	snprintf(k->serving_alarm, sizeof(k->serving_alarm), "%s", serving);
 	k->awaits_migration =
 	    e->code == E_OK && objects_await_migration(k->objects);
+	k->is_denied = denial[0] != '\0' && api_is_up(k->api);
 	k->serving_written = k->serving.secret.there;
 	k->is_up = api_is_up(k->api);
 	/* It did not speak for the CRLs that are only now being written. */
@@ -257,6 +263,13 @@ static void turn_serving(struct kube *k)
 		objects_take(k->objects);
 }
 
+static void check_access(struct kube *k)
+{
+	const char *name = NULL, *ns = objects_some_map(k->objects, &name);
+
+	write_check_tick(&k->access, ns, name, clock_mono_ms());
+}
+
 static void turn(struct kube *k)
 {
 	struct buf news[CONTENTS] = {{0}};
@@ -282,6 +295,7 @@ static void turn(struct kube *k)
 	pods_tick(k->pods);
 	token_keys_tick(&k->token_keys, clock_mono_ms());
 	used_tick(&k->identity, clock_mono_ms());
+	check_access(k);
 	take_questions(k, true);
 	turn_others(k);
 	turn_serving(k);
@@ -558,6 +572,16 @@ bool kube_awaits_migration(struct kube *k)
 	return awaits;
 }
 
+bool kube_is_denied(struct kube *k)
+{
+	bool denied;
+
+	pthread_mutex_lock(&k->lock);
+	denied = k->is_denied;
+	pthread_mutex_unlock(&k->lock);
+	return denied;
+}
+
 bool kube_others_alarm(struct kube *k, char *why, size_t size)
 {
 	return read_alarm(k, k->others_alarm, why, size);
@@ -608,7 +632,7 @@ static enum code open_parts(
 	    .heard = config->token_keys,
 	    .demand.misses = config->key_misses,
 	    .arg = config->ctx};
-	k->identity.api = k->api;
+	k->identity.api = k->access.api = k->api;
 	istiod_tls_init(&k->serving, k->api);
 	if (rc == E_OK && config->identity[0] != '\0')
 		rc = place_object(k->identity.path, config->credentials, NULL,

@@ -159,6 +159,7 @@ void kube_rest(struct kube *k, bool rests);
 /* Is something to be told to operators?  Then what.  Any thread. */
 bool kube_alarm(struct kube *k, char *why, size_t size);
 bool kube_awaits_migration(struct kube *k); /* objects_await_migration */
+bool kube_is_denied(struct kube *k); /* it lacks the permission to write */
 /* The same for kube_others, on which roots and CRLs do not depend. */
 bool kube_others_alarm(struct kube *k, char *why, size_t size);
 

@@ -72,5 +72,8 @@ bool objects_withhold_crls(const struct objects *o);
  * docs/reference/http-api.md lists the reasons. */
 void objects_lacking(
     const struct objects *o, enum content content, struct buf *names);
+/* The namespace and *name of a ConfigMap that this node keeps, if possible one
+ * with CRLs; NULL: there is none.  Valid until the next event. */
+const char *objects_some_map(const struct objects *o, const char **name);
 
 #endif

@@ -1,4 +1,4 @@
-/* objects_internal.h -- what objects.c and objects_state.c share. */
+/* objects_internal.h -- what the files of objects.h share. */
 #ifndef QUORATE_KUBE_OBJECTS_INTERNAL_H
 #define QUORATE_KUBE_OBJECTS_INTERNAL_H
 
@@ -8,6 +8,13 @@
 #include "kube/watch.h"
 #include "kube/write_rate.h"
 
+#define MANAGER "quorate"
+#define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */
+#define CRL_SUM "quorate.io/crl-sum"     /* another: objects->crl_sum */
+#define RESTORED "quorate.io/restored"   /* another: objects_were_restored */
+#define ROOTS_SUM "quorate.io/roots-sum" /* another: of the roots we wrote */
+#define SUM_ROOM 17
+#define OTHER_NODE "another node"
 #define CONTEST_MS 600000 /* without another's write: it is over */
 
 enum kind { ROOT_MAP, CRL_MAP, MAPS, BUNDLE = MAPS, ISTIO_BUNDLE, KINDS };
@@ -93,6 +100,18 @@ struct objects {
 	char rival[400];   /* who else writes, and what */
 	uint64_t rival_ms;
 };
+
+/* NULL: there is no such namespace. */
+struct place *objects_place(const struct objects *o, const char *name);
+/* Another program has overwritten that object. */
+void objects_contested(struct objects *o, const struct place *p, struct copy *c,
+    enum kind kind, const char *by);
+/* For the annotations.  The second returns out. */
+uint64_t objects_sum(struct span pem);
+const char *objects_sum_text(char out[SUM_ROOM], uint64_t sum);
+
+void objects_all_due(struct objects *o, enum kind kind);
+void objects_write_due(struct objects *o);
 
 /* Should there be an object of that kind, as we say? */
 bool objects_belongs(

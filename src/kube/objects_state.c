@@ -136,6 +136,17 @@ bool objects_belongs(
 	       (!p->ending || p->copies[kind].seen[0] != '\0');
 }
 
+const char *objects_some_map(const struct objects *o, const char **name)
+{
+	for (enum kind k = MAPS; !o->rests && k-- > 0;)
+		for (size_t i = 1; i < o->n; i++)
+			if (objects_belongs(o, &o->places[i], k)) {
+				*name = object_kinds[k].name;
+				return o->places[i].name;
+			}
+	return NULL;
+}
+
 /* Roots have no order, so only CRLs can be known to be older. */
 bool objects_may_be_newer(
     const struct objects *o, const struct place *p, enum kind kind)

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "net/race.h"
+#include "net/ready.h"
 
 #define SMALL 8
 #define LARGE 9000 /* a full segment also with jumbo frames */
@@ -36,14 +37,6 @@ static int dial(const char *endpoint, uint64_t until_ms)
 	return fd;
 }
 
-static bool is_readable(int fd, uint64_t until_ms)
-{
-	struct pollfd p = {.fd = fd, .events = POLLIN};
-	uint64_t now_ms = clock_mono_ms();
-
-	return now_ms < until_ms && poll(&p, 1, (int)(until_ms - now_ms)) == 1;
-}
-
 static enum outcome send_zeros(const char *endpoint, size_t len)
 {
 	static const uint8_t zeros[LARGE];
@@ -55,10 +48,11 @@ static enum outcome send_zeros(const char *endpoint, size_t len)
 
 	if (fd < 0)
 		return NOT_TRIED;
-	if (is_readable(fd, until_ms) &&
+	if (socket_is_ready(fd, POLLIN, until_ms) &&
 	    recv(fd, greeting, sizeof(greeting), 0) == SMALL &&
 	    send(fd, zeros, len, MSG_NOSIGNAL) > 0)
-		outcome = is_readable(fd, until_ms) ? ARRIVED : LOST;
+		outcome =
+		    socket_is_ready(fd, POLLIN, until_ms) ? ARRIVED : LOST;
 	/* Otherwise the kernel would go on sending what is lost. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 	(void)close(fd);

@@ -21,6 +21,7 @@
 #include "node/observe/own_address.h"
 #include "node/observe/own_promises.h"
 #include "node/observe/probes.h"
+#include "node/observe/readiness.h"
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"

@@ -2,6 +2,7 @@
 #include "node/core/inbox.h"
 #include "node/core/node.h"
 #include "node/joining.h"
+#include "node/observe/readiness.h"
 #include "node/observe/report.h"
 
 #include <stdio.h>

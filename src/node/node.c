@@ -18,6 +18,7 @@
 #include "node/observe/indexer.h"
 #include "node/observe/process_metrics.h"
 #include "node/observe/own_address.h"
+#include "node/observe/readiness.h"
 #include "node/observe/report.h"
 #include "node/observe/statement.h"
 #include "node/raft/heads.h"

@@ -25,7 +25,8 @@ enum code cut_off_note(struct cut_off *c, const struct mesh_cert *cert,
 
 /* The workloads of which a certificate was noted, each in its cluster. */
 size_t cut_off_workloads(const struct cut_off *c);
-bool cut_off_has_workload(const struct cut_off *c, const struct mesh_cert *cert);
+bool cut_off_has_workload(
+    const struct cut_off *c, const struct mesh_cert *cert);
 /* Their SPIFFE IDs, in an array.  NULL: out of memory. */
 json_t *cut_off_identities(const struct cut_off *c);
 

@@ -326,6 +326,9 @@ static void judge_layer(const struct verdict *v)
 	put(v, "title", "%s %s", p->cluster, promise_broken(p->kind));
 	put(v, "text", "%s%s",
 	    !f->any_issues ? NO_NEW_PODS "."
+	    : p->kind == PROMISE_proxies
+		? "Certificates are being issued, but that cluster's proxies "
+		  "get no new roots or revocations."
 	    : p->alarm->effect == EFFECT_ACCEPTS
 		? "Proxies may accept certificates that you cannot revoke."
 		: "Some requests may get no certificate.",
@@ -366,8 +369,7 @@ static void judge_healthy(const struct verdict *v)
 	if (v->f->not_asked > 0) {
 		judge(v, HEALTHY, "Healthy",
 		    "certificates are being issued, but %zu of the %zu nodes "
-		    "did "
-		    "not answer this command",
+		    "did not answer this command",
 		    v->f->not_asked, n);
 		put(v, "text", "The nodes reach each other.");
 	} else if (n == 1) {
@@ -645,6 +647,11 @@ static void judge_held(const struct verdict *v)
 
 /* ---- The order of gravity ---- */
 
+static bool has_failed_layer(const struct health_facts *f)
+{
+	return f->failed.alarm != NULL && f->worst.effect != EFFECT_REJECTS;
+}
+
 static void choose(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
@@ -656,7 +663,7 @@ static void choose(const struct verdict *v)
 		judge_removed(v);
 	else if (f->expired[0] != '\0')
 		judge_expired(v);
-	else if (f->failed.alarm != NULL && f->worst.effect != EFFECT_REJECTS)
+	else if (has_failed_layer(f) && f->failed.kind != PROMISE_proxies)
 		judge_layer(v);
 	else if (offline && f->issuing_why[0] != '\0')
 		judge_offline_idle(v);
@@ -676,6 +683,8 @@ static void choose(const struct verdict *v)
 		judge_away(v);
 	else if (f->idle.n > 0 && f->worst.effect != EFFECT_REJECTS)
 		judge_idle(v);
+	else if (has_failed_layer(f))
+		judge_layer(v);
 	else if (f->held > 0 && f->worst.effect < EFFECT_WITHHOLDS)
 		judge_held(v);
 	else if (f->unrenewed > 0 && f->worst.effect < EFFECT_WITHHOLDS)

@@ -59,7 +59,7 @@ struct health_facts {
 	size_t cut_off;
 	const char *cut_off_first, *cut_off_until;
 	const char *cut_off_why; /* the node does not know them */
-	bool lack_root; /* instead, they all lack the active root */
+	bool lack_root;          /* instead, they all lack the active root */
 	/* Workloads that cannot renew, in the cluster where that is worst. */
 	size_t unrenewed;
 	const char *unrenewed_first, *unrenewed_cluster, *unrenewed_cause,

@@ -195,6 +195,6 @@ json_t *workload_name(const char *uri)
 	const char *sa = ns != NULL ? strstr(ns + 4, "/sa/") : NULL;
 
 	return sa == NULL ? json_string(uri)
-			  : json_sprintf("%.*s/%s", (int)(sa - ns - 4), ns + 4,
-				sa + 4);
+			  : json_sprintf(
+				"%.*s/%s", (int)(sa - ns - 4), ns + 4, sa + 4);
 }

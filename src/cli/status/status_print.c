@@ -365,6 +365,25 @@ static void print_clients(FILE *f, const json_t *rows)
 	print_table(f, rows, clients);
 }
 
+/* A node counts as reachable for some seconds after its last message. */
+static void print_members(
+    FILE *f, const json_t *rows, const struct column *columns)
+{
+	json_auto_t *shown = json_deep_copy(rows);
+	json_t *m;
+	size_t i;
+
+	json_array_foreach(shown, i, m)
+	{
+		if (!json_is_true(json_object_get(m, "doubted")))
+			continue;
+		(void)json_object_set_new(
+		    m, "reachable", json_string("unknown"));
+		(void)json_object_set_new(m, "issuing", json_string("unknown"));
+	}
+	print_table(f, shown, columns);
+}
+
 static void print_all(FILE *f, const struct node_status *st)
 {
 	const json_t *o = st->json;
@@ -373,7 +392,7 @@ static void print_all(FILE *f, const struct node_status *st)
 	output_fields(f, o, summary);
 	if (st->issuing.no)
 		print_sentence(f, "not issuing here: ", st->issuing_why);
-	print_table(f, json_object_get(o, "members"), members);
+	print_members(f, json_object_get(o, "members"), members);
 	print_offline(f, st);
 	print_table(f, json_object_get(o, "crls"), crls);
 	print_table(f, json_object_get(o, "hierarchy"), hierarchy);
@@ -391,7 +410,7 @@ static void print_brief(FILE *f, const struct node_status *st)
 		if (st->members[i].state != MEMBER_REMOVED)
 			(void)json_array_append(
 			    current, json_array_get(rows, i));
-	print_table(f, current, brief_members);
+	print_members(f, current, brief_members);
 	(void)minute_text(backup, st->last_backup);
 	(void)fprintf(f, "\nLast backup: %s. For more, add --all.\n",
 	    backup[0] != '\0' ? backup

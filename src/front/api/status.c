@@ -136,6 +136,7 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	json_set(o, "self", json_boolean(m->self));
 	json_set(o, "leader", json_boolean(m->leader));
 	json_set(o, "reachable", json_boolean(m->reachable));
+	json_set(o, "doubted", json_boolean(m->doubted));
 	json_set(o, "shunned", json_boolean(m->shunned));
 	json_set(o, "match", json_u64(m->match));
 	json_set(o, "applied", json_u64(m->applied));

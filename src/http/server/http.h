@@ -49,11 +49,12 @@ enum code http_set_tls_of(struct http *h, const struct protocol *p,
 enum code server_listen(struct server *s, uint16_t port,
     const struct protocol *p, const void *service, struct err *e) MUST_CHECK;
 enum code server_run(struct server *s, struct err *e) MUST_CHECK;
-/* Connects to a TLS port of this server as a new client would, and completes the
- * handshake.  Blocks for ms at most, on any thread but the port's.
- * E_EXHAUSTED: the process has no descriptor or memory for it; E_DENIED: no TCP connection came about; otherwise the handshake has failed. */
-enum code http_probe(
-    struct http *h, uint16_t port, unsigned ms, struct err *e) MUST_CHECK;
+/* Connects to a port of this server as a new client would, and completes the
+ * TLS handshake.  alpn: as TLS encodes the list; NULL: the port has no TLS.
+ * Blocks for ms at most, on any thread but the port's.
+ * E_EXHAUSTED: the process has no descriptor or memory for it; E_DENIED: no TCP
+ * connection came about; otherwise the handshake has failed. */
+enum code http_probe(struct http *h, uint16_t port, const char *alpn, unsigned ms, struct err *e) MUST_CHECK;
 /* No new connections; those that there are have drain_ms.  Any thread. */
 void server_drain(struct server *s, unsigned drain_ms);
 /* Joins the thread, which server_drain ends, and frees; NULL is fine. */

@@ -1,7 +1,6 @@
 /* probe.c -- Tries a port of this server as a new client would. */
 #include <errno.h>
 #include <netdb.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,6 +10,7 @@
 #include "base/clock.h"
 #include "http/server/internal.h"
 #include "http/server/proxy.h"
+#include "net/ready.h"
 
 static enum code system_error(const char *step, int number, struct err *e)
 {
@@ -19,14 +19,6 @@ static enum code system_error(const char *step, int number, struct err *e)
 
 	return err_set(e, short_of ? E_EXHAUSTED : E_DENIED, "%s: %s", step,
 	    strerror(number));
-}
-
-static bool is_ready(int fd, short events, uint64_t until_ms)
-{
-	struct pollfd p = {.fd = fd, .events = events};
-	uint64_t now_ms = clock_mono_ms();
-
-	return now_ms < until_ms && poll(&p, 1, (int)(until_ms - now_ms)) == 1;
 }
 
 /* Linux takes a connection to the unspecified address for one to loopback. */
@@ -49,7 +41,7 @@ static enum code dial(const struct http *h, uint16_t port, uint64_t until_ms,
 			   errno != EINPROGRESS))
 		fault = errno;
 	freeaddrinfo(a);
-	if (fault == 0 && !is_ready(*fd, POLLOUT, until_ms))
+	if (fault == 0 && !socket_is_ready(*fd, POLLOUT, until_ms))
 		return err_set(e, E_DENIED, "TCP connect: no answer in time");
 	if (fault == 0)
 		(void)getsockopt(*fd, SOL_SOCKET, SO_ERROR, &fault, &len);
@@ -80,7 +72,7 @@ static enum code shake(SSL *ssl, int fd, uint64_t until_ms, struct err *e)
 		if (want != SSL_ERROR_WANT_READ && want != SSL_ERROR_WANT_WRITE)
 			return err_set(e, E_UNAVAILABLE,
 			    "TLS handshake: the connection was closed");
-		if (!is_ready(fd,
+		if (!socket_is_ready(fd,
 			want == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT,
 			until_ms))
 			return err_set(
@@ -90,15 +82,16 @@ static enum code shake(SSL *ssl, int fd, uint64_t until_ms, struct err *e)
 }
 
 /* The server is this process, and nothing is sent, so nothing is verified. */
-static enum code speak_tls(int fd, uint64_t until_ms, struct err *e)
+static enum code speak_tls(
+    int fd, const char *alpn, uint64_t until_ms, struct err *e)
 {
-	static const uint8_t h2[] = {2, 'h', '2'};
 	SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
 	SSL *ssl = ctx != NULL ? SSL_new(ctx) : NULL;
 	enum code rc;
 
 	if (ssl == NULL || SSL_set_fd(ssl, fd) != 1 ||
-	    SSL_set_alpn_protos(ssl, h2, sizeof(h2)) != 0)
+	    SSL_set_alpn_protos(
+		ssl, (const uint8_t *)alpn, (unsigned)strlen(alpn)) != 0)
 		rc = system_error("TLS handshake", ENOMEM, e);
 	else
 		rc = shake(ssl, fd, until_ms, e);
@@ -108,16 +101,17 @@ static enum code speak_tls(int fd, uint64_t until_ms, struct err *e)
 	return rc;
 }
 
-enum code http_probe(struct http *h, uint16_t port, unsigned ms, struct err *e)
+enum code http_probe(
+    struct http *h, uint16_t port, const char *alpn, unsigned ms, struct err *e)
 {
 	uint64_t until_ms = clock_mono_ms() + ms;
 	int fd = -1, spare;
 	enum code rc = dial(h, port, until_ms, &fd, e);
 
-	if (rc == E_OK) {
+	if (rc == E_OK)
 		greet_as_proxy(h, fd);
-		rc = speak_tls(fd, until_ms, e);
-	}
+	if (rc == E_OK && alpn != NULL)
+		rc = speak_tls(fd, alpn, until_ms, e);
 	/* The probe may have taken the descriptor that the server needed. */
 	if (rc != E_OK && fd >= 0 && (spare = dup(fd)) >= 0)
 		(void)close(spare);

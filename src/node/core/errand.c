@@ -39,8 +39,11 @@ static void *errand_main(void *arg)
 	while (!atomic_load(&r->stop)) {
 		unsigned pause_ms = 0;
 		struct err e = {0};
-		enum code rc = r->run(r->arg, &pause_ms, &e);
+		enum code rc;
 
+		atomic_store(&r->began_ms, clock_mono_ms());
+		rc = r->run(r->arg, &pause_ms, &e);
+		atomic_store(&r->began_ms, 0);
 		if (rc == E_OK) {
 			good_ms = clock_mono_ms();
 			set_alarm(r, "");
@@ -74,6 +77,13 @@ bool errand_alarm(struct errand *r, char *why, size_t size)
 	snprintf(why, size, "%s", r->alarm);
 	pthread_mutex_unlock(&r->lock);
 	return why[0] != '\0';
+}
+
+uint64_t errand_busy_ms(struct errand *r)
+{
+	uint64_t began_ms = atomic_load(&r->began_ms);
+
+	return began_ms != 0 ? clock_mono_ms() - began_ms : 0;
 }
 
 void errand_stop(struct errand *r)

@@ -11,6 +11,7 @@
 #include "base/metrics.h"
 
 #define ERRAND_PATIENCE_MS 5000 /* of failures, before the alarm */
+#define ERRAND_HANGS_MS 120000 /* no run takes so long while it works */
 
 struct errand {
 	/* Once more after *pause_ms, and when stop is set: then for as long as
@@ -21,6 +22,7 @@ struct errand {
 	atomic_bool stop, late; /* late: those two seconds are over */
 	/* errand.c's own */
 	bool runs;
+	atomic_uint_fast64_t began_ms; /* of the run under way; or 0 */
 	pthread_t thread;
 	sem_t wake, ended;
 	pthread_mutex_t lock;
@@ -30,6 +32,7 @@ struct errand {
 /* All by the node loop.  One that was never started has no alarm, and stops. */
 enum code errand_start(struct errand *r, struct err *e) MUST_CHECK;
 bool errand_alarm(struct errand *r, char *why, size_t size);
+uint64_t errand_busy_ms(struct errand *r); /* 0 between two runs */
 void errand_stop(struct errand *r);
 
 #endif

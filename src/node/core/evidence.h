@@ -17,6 +17,10 @@
 enum probe {
 	PROBE_DISK,      /* a synced write in the data directory */
 	PROBE_PORT,      /* a new TLS connection to the gRPC port */
+	PROBE_API,       /* the same to the HTTPS port */
+	PROBE_DOWNLOADS, /* a new connection to the HTTP port */
+	PROBE_MEMORY,    /* an allocation */
+	PROBE_CPU,       /* a thread that wakes up on time */
 	PROBE_SIGNER,    /* an answer of the signer process */
 	PROBE_PUBLISHER, /* a round of the thread that publishes */
 	PROBE_PATH, /* a large packet to the peers, when they have trouble */

@@ -46,9 +46,9 @@ static enum code count(struct census *c, struct rounds *r, json_t *refusals,
     uint64_t from, json_t **out, struct err *e)
 {
 	uint64_t began_ms = clock_mono_ms();
-	bool anew = r->reading == NULL || !json_equal(r->refusals, refusals) ||
-		    (census_reading_has_any(r->reading) &&
-			began_ms >= r->reread_ms);
+	bool anew =
+	    r->reading == NULL || !json_equal(r->refusals, refusals) ||
+	    (census_reading_has_any(r->reading) && began_ms >= r->reread_ms);
 	enum code rc;
 
 	if (anew) {
@@ -165,8 +165,8 @@ static void await_answer(struct census *c, unsigned ms)
 	const struct timespec step = {.tv_nsec = 2000000};
 	uint64_t until_ms = clock_mono_ms() + ms, question = c->asked;
 
-	while (c->runs && c->answered < question &&
-	       clock_mono_ms() < until_ms) {
+	while (
+	    c->runs && c->answered < question && clock_mono_ms() < until_ms) {
 		pthread_mutex_unlock(&c->lock);
 		(void)nanosleep(&step, NULL);
 		pthread_mutex_lock(&c->lock);

@@ -28,8 +28,8 @@ static const char *member_state(
 static void promises_as_heard(const struct peer *p, struct front_member *m)
 {
 	uint64_t ago_ms = clock_mono_ms() - p->promises_ms;
-	bool holds =
-	    ago_ms < NODE_IN_TOUCH_MS && (m->reachable || p->stands_still);
+	bool holds = ago_ms < NODE_IN_TOUCH_MS &&
+		     ((m->reachable && !m->doubted) || p->stands_still);
 
 	m->has_promises = p->promises_ms != 0;
 	for (enum promise_kind k = 0; k < PROMISE_KINDS; k++) {
@@ -57,6 +57,8 @@ static void member_as_heard(
 	m->heard_ms_ago = link.heard_ms == 0 ? now : now - link.heard_ms;
 	m->reachable = link.heard_ms != 0 && m->heard_ms_ago < NODE_SILENT_MS &&
 		       !peers_removed_self(p) && !p->stands_still;
+	m->doubted = m->reachable && link.fault[0] != '\0' &&
+		     m->heard_ms_ago > NODE_STATUS_MS + NODE_DUTY_MS;
 	promises_as_heard(p, m);
 	m->applied = p->applied;
 	m->match = progress == NULL ? p->applied : progress->match;

@@ -9,11 +9,13 @@
 #include "node/observe/probes.h"
 
 /* The probes that each promise rests on, as bits. */
+#define MACHINE (1U << PROBE_DISK | 1U << PROBE_MEMORY | 1U << PROBE_CPU)
 static const unsigned rests_on[PROMISE_KINDS] = {
-    [PROMISE_issuance] =
-	1U << PROBE_DISK | 1U << PROBE_PORT | 1U << PROBE_SIGNER,
-    [PROMISE_revocation] = 1U << PROBE_DISK | 1U << PROBE_SIGNER,
+    [PROMISE_issuance] = MACHINE | 1U << PROBE_PORT | 1U << PROBE_SIGNER,
+    [PROMISE_revocation] = MACHINE | 1U << PROBE_API | 1U << PROBE_SIGNER,
     [PROMISE_proxies] = 1U << PROBE_PUBLISHER,
+    [PROMISE_recovery] = 1U << PROBE_DISK,
+    [PROMISE_upkeep] = 1U << PROBE_DOWNLOADS,
 };
 
 /* ---- Faults ---- */
@@ -86,8 +88,8 @@ void own_promises_raise(
 	if (unstored == NULL)
 		return;
 	(void)text_fit(cause, sizeof(cause),
-	    "it cannot store the copy of the issuer keys of node %llu; its "
-	    "event key_copy_failed gives the reason",
+	    "it has no current copy of the issuer keys of node %llu; look for "
+	    "the event key_copy_failed in the logs of both nodes",
 	    (unsigned long long)unstored->id);
 	raise(out, unprepared, cause);
 }
@@ -130,11 +132,56 @@ static bool explain(
 	return gravest != NULL;
 }
 
-static struct promise by_evidence(struct node *n, enum promise_kind kind)
+/* A node that does not vote may not have been started yet. */
+static struct promise by_voters(const struct front_status *s)
 {
 	struct promise all = {.kept = KEPT_YES};
 
-	for (enum probe p = 0; p < PROBES; p++) {
+	for (size_t i = 0; i < s->members_n && all.kept == KEPT_YES; i++) {
+		const struct front_member *m = &s->members[i];
+
+		if (m->self || strcmp(m->state, "voter") != 0)
+			continue;
+		if (m->heard_ms_ago > all.age_ms)
+			all.age_ms = m->heard_ms_ago;
+		if (m->reachable)
+			continue;
+		all = (struct promise){.kept = KEPT_UNKNOWN};
+		(void)text_fit(all.cause, sizeof(all.cause),
+		    "it does not hear node %llu (%s)",
+		    (unsigned long long)m->id, m->cluster);
+	}
+	return all;
+}
+
+static struct promise by_errands(struct node *n)
+{
+	struct promise all = {.kept = KEPT_YES};
+
+	for (size_t i = 0; i < OUTSIDE_ERRANDS; i++) {
+		uint64_t busy_ms = errand_busy_ms(&n->outside.errands[i]);
+
+		if (busy_ms < ERRAND_HANGS_MS)
+			continue;
+		all.kept = KEPT_UNKNOWN;
+		(void)text_fit(all.cause, sizeof(all.cause),
+		    "it has waited %llu s for %s",
+		    (unsigned long long)busy_ms / 1000,
+		    i == OUTSIDE_FILE ? "a write to audit.file"
+				      : "a server outside the trust domain");
+	}
+	return all;
+}
+
+static struct promise by_evidence(
+    struct node *n, const struct front_status *s, enum promise_kind kind)
+{
+	struct promise all = kind == PROMISE_peers ? by_voters(s)
+			     : kind == PROMISE_upkeep
+				 ? by_errands(n)
+				 : (struct promise){.kept = KEPT_YES};
+
+	for (enum probe p = 0; p < PROBES && all.kept == KEPT_YES; p++) {
 		struct promise one = evidence_judge(&n->evidence, p);
 
 		if ((rests_on[kind] & 1U << p) == 0)
@@ -158,7 +205,7 @@ static struct promise judge(
 	    explain(s, kind, &p) || !is_made(n, kind))
 		return p;
 	if (kind != PROMISE_issuance || s->issuing_why[0] == '\0')
-		return by_evidence(n, kind);
+		return by_evidence(n, s, kind);
 	p.kept = KEPT_NO;
 	(void)text_fit(p.cause, sizeof(p.cause), "%s", s->issuing_why);
 	return p;

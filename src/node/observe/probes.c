@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -20,7 +21,9 @@
 /* A request has NODE_ANSWER_MS for two syncs, one after the other. */
 #define SYNC_SLOW_MS (NODE_ANSWER_MS / 2)
 #define SYNC_SUSPECT_MS 200
-#define LATE_MS 150 /* a thread that wakes so late is short of CPU */
+#define LATE_MS 150    /* a thread that wakes so late is short of CPU */
+#define STARVED_MS 500 /* and then requests and heartbeats are late too */
+#define SPARE_MIB 8
 #define SUSPECT_FOR_MS 15000
 #define PATHS_MAX 8
 #define PROBE_FILE DATADIR_NODE "/probe"
@@ -47,7 +50,9 @@ struct probes {
 	int file; /* the disk thread's, and unlinked; -1: not open */
 	atomic_uint_fast64_t starved_ms; /* when the CPU was last short */
 	struct errands errands;          /* under n->shared.lock */
-	uint64_t issued; /* the watcher's: certificates, at its last probe */
+	/* The watcher's: */
+	uint64_t issued;     /* certificates, at its last probe */
+	bool reached_itself; /* at its gRPC port, since the start */
 	/* The loop's: */
 	uint64_t signer_answers, troubled_ms;
 };
@@ -125,8 +130,7 @@ static void probe_disk(struct probes *p)
 	} else if ((deleted = deleted_file(p)) != NULL) {
 		(void)text_fit(why, sizeof(why),
 		    "%s/%s is no longer on its disk, so do not restart the "
-		    "node; "
-		    "replace it",
+		    "node; replace it",
 		    p->n->dir, deleted);
 		evidence_doubt(v, PROBE_DISK, why);
 	} else if (unmade != 0) {
@@ -182,38 +186,48 @@ enum alarm_kind probes_blame(struct node *n, const char **why)
 	return ALARM_unexplained;
 }
 
-/* ---- The port, and the paths to the peers ---- */
+/* ---- The ports, and the paths to the peers ---- */
 
-/* A firewall may admit the load balancer, and not the node's own address. */
-static void probe_port(struct probes *p)
+/* A firewall may admit the load balancer, and never the node's own address. */
+static bool serves_others(struct probes *p)
+{
+	uint64_t before = p->issued;
+
+	p->issued = metric_get(M_issue_ok);
+	return !p->reached_itself && p->issued != before;
+}
+
+static void probe_port(struct probes *p, enum probe which, uint16_t port)
 {
 	struct evidence *v = &p->n->evidence;
-	uint64_t issued = metric_get(M_issue_ok);
+	bool issues = which == PROBE_PORT, starved, kept_out;
 	char why[PROMISE_CAUSE_MAX + 1];
 	struct err e = {0};
-	enum code rc = front_probe(p->n->front, NODE_ANSWER_MS, &e);
-	bool starved = rc != E_EXHAUSTED && is_starved(p);
-	bool kept_out = rc == E_DENIED && !starved;
+	enum code rc;
 
-	if (rc == E_NOTFOUND)
+	if (!evidence_is_due(v, which) ||
+	    (rc = front_probe(p->n->front, port, NODE_ANSWER_MS, &e)) ==
+		E_NOTFOUND)
 		return;
+	starved = rc != E_EXHAUSTED && is_starved(p);
+	kept_out = rc == E_DENIED && !starved;
+	p->reached_itself |= issues && rc == E_OK;
 	(void)text_fit(why, sizeof(why),
 	    "a new connection from the node to its own port %u fails (%s)%s",
-	    (unsigned)p->n->datadir.config.port_grpc, e.text,
+	    (unsigned)port, e.text,
 	    starved    ? STARVED
 	    : kept_out ? "; check the firewall of its machine"
 		       : "");
-	if (rc == E_OK || (kept_out && issued != p->issued))
-		evidence_good(v, PROBE_PORT);
-	else if (kept_out)
-		evidence_doubt(v, PROBE_PORT, why);
+	if (rc == E_OK || (issues && kept_out && serves_others(p)))
+		evidence_good(v, which);
+	else if (kept_out || !issues)
+		evidence_doubt(v, which, why);
 	else
-		evidence_bad(v, PROBE_PORT,
+		evidence_bad(v, which,
 		    rc == E_EXHAUSTED ? ALARM_limits
 		    : starved         ? ALARM_cpu
 				      : ALARM_network,
 		    false, "%s", why);
-	p->issued = issued;
 }
 
 static void probe_paths(struct probes *p, const struct errands *to)
@@ -303,20 +317,48 @@ static void pause_and_measure(struct probes *p, unsigned ms)
 	if (now_ms - began_ms >= ms + LATE_MS ||
 	    (ms == LOOK_MS && cpu_ms() - used_ms >= LOOK_MS * 9 / 10))
 		atomic_store(&p->starved_ms, now_ms);
+	if (now_ms - began_ms >= ms + STARVED_MS)
+		evidence_bad(&p->n->evidence, PROBE_CPU, ALARM_cpu, false,
+		    "it is short of CPU: its threads wait %llu ms for their "
+		    "turn",
+		    (unsigned long long)(now_ms - began_ms - ms));
+	else
+		evidence_good(&p->n->evidence, PROBE_CPU);
+}
+
+/* The pages are not touched, so they cost nothing. */
+static void probe_memory(struct probes *p)
+{
+	const size_t size = (size_t)SPARE_MIB << 20;
+	void *spare = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (spare == MAP_FAILED) {
+		evidence_bad(&p->n->evidence, PROBE_MEMORY, ALARM_limits, false,
+		    "it cannot get %d MiB more of memory (%s)", SPARE_MIB,
+		    strerror(errno));
+		return;
+	}
+	(void)munmap(spare, size);
+	evidence_good(&p->n->evidence, PROBE_MEMORY);
 }
 
 static void *watcher_main(void *arg)
 {
 	struct probes *p = arg;
 	struct node *n = p->n;
+	const struct config *c = &n->datadir.config;
 	struct errands to;
 
 	while (!atomic_load(&p->stop)) {
 		pthread_mutex_lock(&n->shared.lock);
 		to = p->errands;
 		pthread_mutex_unlock(&n->shared.lock);
-		if (evidence_is_due(&n->evidence, PROBE_PORT))
-			probe_port(p);
+		if (evidence_is_due(&n->evidence, PROBE_MEMORY))
+			probe_memory(p);
+		probe_port(p, PROBE_PORT, c->port_grpc);
+		probe_port(p, PROBE_API, c->port_https);
+		probe_port(p, PROBE_DOWNLOADS, c->port_http);
 		if (evidence_is_due(&n->evidence, PROBE_PATH))
 			probe_paths(p, &to);
 		speak_for_loop(n, &to);

@@ -3,8 +3,8 @@
  * HSM.
  *
  * The disk has a thread of its own, because a sync may never return.  A second
- * thread tries the port and the paths.  It also speaks for the node while the
- * loop stands still. */
+ * thread tries the ports, the paths, memory and the CPU.  It also speaks for
+ * the node while the loop stands still. */
 #ifndef QUORATE_NODE_OBSERVE_PROBES_H
 #define QUORATE_NODE_OBSERVE_PROBES_H
 

@@ -68,13 +68,10 @@ static enum code read_file(const char *dir, const char *name,
 
 static void note_outcome(struct peer *p, enum code rc, const struct err *e)
 {
-	if (rc == E_OK) {
-		p->copy.failing_ms = 0;
-	} else if (p->copy.failing_ms == 0) {
-		p->copy.failing_ms = clock_mono_ms();
+	if (rc != E_OK && !p->copy.failing)
 		log_event(EV_key_copy_failed, "id=%llu why=\"%s\"",
 		    (unsigned long long)p->id, e->text);
-	}
+	p->copy.failing = rc != E_OK;
 }
 
 /* One that cannot be read counts as none, and its node sends it again. */
@@ -236,21 +233,6 @@ static void follow_merge(struct node *n)
 		k->unmerged_ms = now_ms;
 	atomic_store(&k->may_hand_out,
 	    !unmerged || now_ms - k->unmerged_ms > MERGE_PATIENCE_MS);
-}
-
-const struct peer *key_copies_unstored(struct node *n)
-{
-	for (size_t i = 0; is_on(n) && i < n->peers_n; i++) {
-		const struct peer *p = &n->peers[i];
-
-		if (p->copy.failing_ms != 0 &&
-		    clock_mono_ms() - p->copy.failing_ms >
-			2ULL * UNREADABLE_MS &&
-		    (p->copy.holder != p->id || p->copy.outdated) &&
-		    peers_is_heard(n, p->id))
-			return p;
-	}
-	return NULL;
 }
 
 void key_copies_run(struct node *n)
@@ -435,6 +417,37 @@ enum restorable key_copies_judge(struct node *n, const struct ca_node *one,
 		       ca_survivor_of(n->view, one->id) != 0
 		   ? RESTORABLE_UNSETTLED
 		   : r;
+}
+
+static bool lacks_copy(struct node *n, const struct peer *p)
+{
+	const struct ca_node *one = ca_view_node(n->view, p->id);
+	struct key_source source;
+	bool has_source;
+
+	if (one == NULL || one->removed || one->member != CA_MEMBER_VOTER ||
+	    !peers_is_heard(n, p->id))
+		return false;
+	return key_copies_judge(n, one, &source, &has_source) ==
+	       RESTORABLE_NO_COPY;
+}
+
+const struct peer *key_copies_unstored(struct node *n)
+{
+	const struct peer *found = NULL;
+	uint64_t now_ms = clock_mono_ms();
+
+	for (size_t i = 0; i < n->peers_n; i++) {
+		struct peer_copy *c = &n->peers[i].copy;
+
+		if (!is_on(n) || !lacks_copy(n, &n->peers[i]))
+			c->lacking_ms = 0;
+		else if (c->lacking_ms == 0)
+			c->lacking_ms = now_ms;
+		else if (now_ms - c->lacking_ms > 2ULL * UNREADABLE_MS)
+			found = &n->peers[i];
+	}
+	return found;
 }
 
 /* ---- The heir ---- */

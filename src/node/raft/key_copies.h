@@ -25,9 +25,9 @@ struct peer_copy {
 	uint64_t unreadable_ms; /* since when every read has failed; or 0 */
 	uint8_t sum[SHA256_LEN];
 	struct key_source source;
-	bool outdated; /* the peer has said that it has another */
-	/* Since when the file is damaged, or its writes fail; or 0. */
-	uint64_t failing_ms;
+	bool outdated;       /* the peer has said that it has another */
+	bool failing;        /* the last failure is in the node's log */
+	uint64_t lacking_ms; /* since when it has no current one; or 0 */
 	/* This node's copy, as the peer last said that it holds it. */
 	bool told;
 	uint8_t own_sum[SHA256_LEN];
@@ -48,7 +48,8 @@ struct key_copies {
 
 /* By the clock: follows the signer and the policy. */
 void key_copies_run(struct node *n);
-/* A peer whose copy this node has long failed to store; or NULL. */
+/* A voter that is heard, and whose current copy this node has long lacked; or
+ * NULL.  Call it at least once a second. */
 const struct peer *key_copies_unstored(struct node *n);
 void key_copies_close(struct node *n);
 

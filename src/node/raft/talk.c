@@ -206,11 +206,28 @@ void talk_send(struct node *n, const struct raft_message *m, size_t count)
 			send_one(n, &m[i]);
 }
 
+/* Adds the part of the status that is for that peer, and sends it. */
+static void tell_status(struct node *n, struct peer *p, struct wire_mesh *w)
+{
+	struct wire_status *s = &w->u.status;
+	struct wire_vouched vouched;
+
+	s->sent_ms = clock_mono_ms();
+	s->echo_ms = p->sent_ms;
+	s->held_ms = p->sent_ms == 0 ? 0 : s->sent_ms - p->status_ms;
+	s->stays_for = stop_answer(n, p);
+	s->address = moves_tell(n, p);
+	key_copies_tell(n, p, s);
+	repair_tell(n, p, s);
+	s->vouched = fork_tell(n, p, &vouched) ? &vouched : NULL;
+	peers_tell(n, p->id, MESH_MESSAGES, w);
+	s->vouched = NULL;
+}
+
 void talk_status(struct node *n)
 {
 	struct ca_signed_head heads[WIRE_HEADS_MAX];
 	struct ca_head head;
-	struct wire_vouched vouched;
 	struct ca_confirmation confirmation;
 	struct wire_mesh w = {.kind = WIRE_STATUS};
 	struct wire_status *s = &w.u.status;
@@ -251,21 +268,9 @@ void talk_status(struct node *n)
 	s->heads = heads;
 	s->heads_n = heads_own(n, heads, WIRE_HEADS_MAX);
 	level_tell(n, s, &confirmation);
-	for (size_t i = 0; i < n->peers_n; i++) {
-		const struct peer *p = &n->peers[i];
-
-		if (!p->in_mesh)
-			continue;
-		s->sent_ms = clock_mono_ms();
-		s->echo_ms = p->sent_ms;
-		s->held_ms = p->sent_ms == 0 ? 0 : s->sent_ms - p->status_ms;
-		s->stays_for = stop_answer(n, p);
-		s->address = moves_tell(n, p);
-		key_copies_tell(n, &n->peers[i], s);
-		repair_tell(n, p, s);
-		s->vouched = fork_tell(n, p, &vouched) ? &vouched : NULL;
-		peers_tell(n, p->id, MESH_MESSAGES, &w);
-	}
+	for (size_t i = 0; i < n->peers_n; i++)
+		if (n->peers[i].in_mesh)
+			tell_status(n, &n->peers[i], &w);
 }
 
 /* ---- Receiving ---- */

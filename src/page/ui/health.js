@@ -23,6 +23,7 @@ export function nodeName(s, m) {
  */
 export function nodeState(s, m) {
   if (!m.reachable) return ['bad', 'unreachable'];
+  if (m.doubted) return ['warn', 'unknown'];
   if (m.shunned) return ['bad', 'isolated'];
   if (m.witness) return ['quiet', 'witness'];
   if (!m.issuing) return m.state === 'learner' ? ['warn', 'catching up'] : ['bad', 'not issuing'];

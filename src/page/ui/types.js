@@ -10,7 +10,7 @@
 
 /**
  * @typedef {{ id: number, cluster: string, mesh_address: string, state: string, self: boolean,
- *   leader: boolean, reachable: boolean, shunned: boolean, witness: boolean, issuing: boolean,
+ *   leader: boolean, reachable: boolean, doubted: boolean, shunned: boolean, witness: boolean, issuing: boolean,
  *   applied: number, published: number | null, clock_offset_ms: number,
  *   heard_ms_ago: number | null, issued: number, refused: number, version: string | null,
  *   links: { node: number, rtt_ms: number }[] }} Member

@@ -57,7 +57,7 @@ ln -sfn key-copy-2.bin east/node/key-copy-2.bin
 must "east notices the unreadable copy" wait_for 15 grep -q key_copy_failed log/east
 check "east replaces it" wait_for 30 all_restorable east
 rm east/node/key-copy-2.bin && mkdir -p east/node/key-copy-2.bin/x
-check "a copy that cannot be replaced is a fault" wait_for 45 is_degraded west 'cannot store the copy of the issuer keys of node 2'
+check "a copy that cannot be replaced is a fault" wait_for 45 is_degraded west 'has no current copy of the issuer keys of node 2'
 rm -r east/node/key-copy-2.bin
 check "the fault ends with its cause" wait_for 30 is_healthy west
 

@@ -2,6 +2,7 @@
  * that SDS subscribers are sent to another node (front/test_sds.c). */
 #include "../test.h"
 #include "node/core/node.h"
+#include "node/observe/readiness.h"
 #include "node/observe/report.h"
 
 static struct ca_node self = {.id = 1, .member = CA_MEMBER_VOTER};
