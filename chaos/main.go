@@ -33,7 +33,7 @@ var (
 	page     = flag.String("report", "", "the page that is written")
 	ledger   = flag.String("runs", "", "a line is added to this file")
 	commit   = flag.String("commit", "", "for that line")
-	judging  = flag.Bool("verdict", false, "only judge the verdict, under each fault of the environment")
+	judging  = flag.Bool("verdict", false, "only judge the verdict, under each fault of the environment, or with -kube of Kubernetes")
 	summing  = flag.Bool("sum", false, "only say what the runs of that file add up to")
 )
 

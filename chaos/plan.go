@@ -149,6 +149,11 @@ func (w *world) strike(plan []planned) bool {
 		err = w.well(5 * *patience)
 	}
 	step.Well = now()
+	if err == nil && *planFile == "" {
+		if alarm := w.falseAlarm(); alarm != nil {
+			w.books.incident("false alarm: %v", alarm)
+		}
+	}
 	for _, n := range w.nodes { // before a later fault wipes it
 		w.readHead(n)
 	}

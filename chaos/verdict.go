@@ -4,10 +4,15 @@ package main
 // compare the verdict with that.  Add a row to `environment` for each new fault.
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -20,6 +25,10 @@ const (
 	noticeWithin  = 30 * time.Second // from a probe's first failure
 	recoverWithin = 60 * time.Second // from the end of the fault
 )
+
+type nodeVerdict struct {
+	Health struct{ State, Summary string }
+}
 
 type environmentFault struct {
 	name  string
@@ -34,6 +43,20 @@ var environment = []environmentFault{
 	{"descriptors", `(?s)Too many open files.*limit on open files`, withoutDescriptors},
 	{"signer-stopped", `\bsigner\b`, withSignerStopped},
 	{"packet-size", `\bMTU\b`, withSmallPackets},
+	{"cpu", `short of CPU`, withoutCPU},
+	{"crl-port", `port 8080.*firewall`, withPortClosed(8080)},
+	{"api-port", `port 8444.*firewall`, withPortClosed(8444)},
+}
+
+// No outside probe fails under these yet.
+var latent = []environmentFault{
+	{"memory", `(?s)Cannot allocate memory.*limit on`, withoutMemory},
+}
+
+// These need -kube.
+var kubernetes = []environmentFault{
+	{"permissions", `Kubernetes permissions`, withoutPermissions},
+	{"api-server-frozen", `API server`, withAPIServerFrozen},
 }
 
 func withDisk(how int64) func(*world, *node) func() {
@@ -88,6 +111,98 @@ func withSmallPackets(w *world, _ *node) func() {
 	return func() { w.largest.Store(0) }
 }
 
+// As under a tight CPU quota.
+func withoutCPU(_ *world, at *node) func() {
+	pid, excused := at.process(), at.excuse()
+	over, ended := make(chan bool), make(chan bool)
+	go func() {
+		defer close(ended)
+		for stopped := true; stopped; time.Sleep(10 * time.Millisecond) {
+			signal(pid, syscall.SIGSTOP)
+			select {
+			case <-time.After(1500 * time.Millisecond):
+			case <-over:
+				stopped = false
+			}
+			signal(pid, syscall.SIGCONT)
+		}
+	}()
+	return func() { close(over); <-ended; excused() }
+}
+
+// It gets a little more than it has.  With none, it would end at its next allocation.
+func withoutMemory(_ *world, at *node) func() {
+	var had unix.Rlimit
+	var kib uint64
+	pid, excused := at.process(), at.excuse()
+	_, used, _ := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))), "VmData:")
+	must(fmt.Sscan(used, &kib))
+	need(unix.Prlimit(pid, unix.RLIMIT_DATA, nil, &had))
+	need(unix.Prlimit(pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: (kib + 4096) << 10, Max: had.Max}, nil))
+	return func() { _ = unix.Prlimit(pid, unix.RLIMIT_DATA, &had, nil); excused() }
+}
+
+// The rule for local addresses moves behind the new one.
+func withPortClosed(port int) func(*world, *node) func() {
+	rules := func(at *node, first, second, third string) {
+		done := make(chan error)
+		script := fmt.Sprintf("ip rule %s; ip rule %s; ip rule %s", first, second, third)
+		at.machine <- func() { done <- exec.Command("sh", "-ec", script).Run() }
+		need(<-done)
+	}
+	return func(_ *world, at *node) func() {
+		rules(at, "add pref 2 lookup local", fmt.Sprint("add pref 1 prohibit ipproto tcp dport ", port), "del pref 0")
+		return func() { rules(at, "add pref 0 lookup local", "del pref 1", "del pref 2") }
+	}
+}
+
+func (n *node) kubectl(input []byte, words ...string) ([]byte, error) {
+	c := exec.Command("kubectl", append([]string{"--context", n.name, "--request-timeout=3s"}, words...)...)
+	c.Stdin = bytes.NewReader(input)
+	return c.Output()
+}
+
+func withoutPermissions(_ *world, at *node) func() {
+	const which = "--field-selector=metadata.name=quorate"
+	had := must(at.kubectl(nil, "get", "clusterrolebindings", which, "-o", "json"))
+	must(at.kubectl(had, "delete", "-f", "-"))
+	return func() { must(at.kubectl(had, "create", "-f", "-")) }
+}
+
+func withAPIServerFrozen(_ *world, at *node) func() {
+	pid := at.apiServer.running.Process.Pid
+	signal(pid, syscall.SIGSTOP)
+	return func() { signal(pid, syscall.SIGCONT) }
+}
+
+// refillsCRLs deletes a ConfigMap, which its node must write again.
+func (n *node) refillsCRLs() error {
+	if _, err := n.kubectl(nil, "delete", "configmap", "istio-ca-crl", "--ignore-not-found"); err != nil {
+		return fmt.Errorf("the API server of %s: %w", n.name, err)
+	}
+	return within(3*time.Second, func() error {
+		_, err := n.askAPI("/api/v1/namespaces/default/configmaps/istio-ca-crl")
+		return err
+	})
+}
+
+// probes are what operators, verifiers and new pods need of that node.
+func (w *world) probes(n *node) []func() error {
+	get := func(url string) func() error {
+		return func() error {
+			c := &http.Client{Timeout: 3 * time.Second, Transport: w.operator.Transport}
+			_, err := body(c.Get(url))
+			return err
+		}
+	}
+	pod := func() error { return w.askAnew(n) }
+	all := []func() error{pod, pod, pod, get(n.plain("/crl.pem")), get(n.https("/v1/status"))}
+	if n.apiServer != nil {
+		all = append(all, n.refillsCRLs)
+	}
+	return all
+}
+
 // askAnew is a new pod: it has a new connection, and no retry.
 func (w *world) askAnew(n *node) error {
 	a := w.newAgent(n, "probe")
@@ -99,14 +214,17 @@ func (w *world) askAnew(n *node) error {
 	return nil
 }
 
-// askAll asks each node that runs, with a few pods at once.
+// askAll tries all probes of each node that runs, at once.
 func (w *world) askAll() (err error) {
 	var all sync.WaitGroup
 	var lock sync.Mutex
 	for _, n := range w.nodes {
-		for i := 0; i < 3 && n.process() != 0; i++ {
+		if n.process() == 0 {
+			continue
+		}
+		for _, probe := range w.probes(n) {
 			all.Go(func() {
-				one := w.askAnew(n)
+				one := probe()
 				lock.Lock()
 				defer lock.Unlock()
 				err = cmp.Or(err, one)
@@ -117,10 +235,23 @@ func (w *world) askAll() (err error) {
 	return err
 }
 
+// falseAlarm is the second rule for a run of random faults.  Nodes of 1.0 give no verdict.
+func (w *world) falseAlarm() error {
+	return within(recoverWithin, func() error {
+		for _, n := range w.nodes {
+			s, err := read[nodeVerdict](w, n.https("/v1/status"))
+			if err != nil || !n.isOld() && s.Health.State != "healthy" {
+				return cmp.Or(err, fmt.Errorf("%s says: %s", n.name, s.Health.Summary))
+			}
+		}
+		return nil
+	})
+}
+
 // healthyNodes counts those that say so.
 func (w *world) healthyNodes() (count int) {
 	for _, n := range w.nodes {
-		s, err := read[struct{ Health struct{ State string } }](w, n.https("/v1/status"))
+		s, err := read[nodeVerdict](w, n.https("/v1/status"))
 		if err == nil && s.Health.State == "healthy" {
 			count++
 		}
@@ -139,7 +270,8 @@ func (w *world) firstLines() string {
 
 // isNoticed is the first rule.
 func (w *world) isNoticed(f environmentFault) error {
-	if within(noticeWithin, func() error {
+	isLatent := slices.ContainsFunc(latent, func(l environmentFault) bool { return l.name == f.name })
+	if !isLatent && within(noticeWithin, func() error {
 		if w.askAll() == nil {
 			return errors.New("all probes pass")
 		}
@@ -186,7 +318,11 @@ func (w *world) judgeVerdicts() (status int) {
 		}
 	}
 	report("a sound trust domain is healthy", w.isOver())
-	for _, f := range environment {
+	rows := slices.Concat(environment, latent)
+	if *clusters > 0 {
+		rows = kubernetes
+	}
+	for _, f := range rows {
 		end := f.begin(w, w.nodes[len(w.nodes)-1])
 		report(f.name+" is noticed and named", w.isNoticed(f))
 		end()

@@ -144,7 +144,6 @@ static bool are_same_crls(const struct kube_age *a, const struct kube_age *b)
 static void tell(struct kube *k, const struct err *e)
 {
 	const char *serving = serving_alarm(k);
-	const char *denial = write_check_denial(&k->access);
 	char why[400] = "";
 
 	if (e->code != E_OK)
@@ -154,7 +153,7 @@ static void tell(struct kube *k, const struct err *e)
 	if (why[0] == '\0') /* last: it may stay for good, and must hide none */
 		objects_refusals(k->objects, why, sizeof(why));
 	if (why[0] == '\0')
-		text_fit(why, sizeof(why), "%s", denial);
+		text_fit(why, sizeof(why), "%s", write_check_alarm(&k->access));
 	metric_set(M_objects_behind, objects_behind(k->objects));
 	pthread_mutex_lock(&k->lock);
 	snprintf(k->alarm, sizeof(k->alarm), "%s", why);
@@ -163,7 +162,7 @@ static void tell(struct kube *k, const struct err *e)
 	snprintf(k->serving_alarm, sizeof(k->serving_alarm), "%s", serving);
 	k->awaits_migration =
 	    e->code == E_OK && objects_await_migration(k->objects);
-	k->is_denied = denial[0] != '\0' && api_is_up(k->api);
+	k->is_denied = write_check_is_denied(&k->access) && api_is_up(k->api);
 	k->serving_written = k->serving.secret.there;
 	k->is_up = api_is_up(k->api);
 	/* It did not speak for the CRLs that are only now being written. */

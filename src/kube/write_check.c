@@ -11,7 +11,8 @@
 #define EVERY_MS 10000
 /* A binding may be missing for a moment while it is replaced. */
 #define AGAIN_MS 3000
-#define DENIALS 2
+#define ANSWER_MS 4000
+#define IN_A_ROW 2
 
 static void on_answer(void *arg, const struct api_answer *a)
 {
@@ -22,6 +23,7 @@ static void on_answer(void *arg, const struct api_answer *a)
 	    json_object_get(json_object_get(review, "status"), "allowed");
 
 	c->asked = false;
+	c->silences = a->status == 0 && a->lost ? c->silences + 1 : 0;
 	if (json_is_true(allowed)) {
 		c->denials = 0;
 	} else if (json_is_false(allowed)) {
@@ -36,7 +38,7 @@ static void on_answer(void *arg, const struct api_answer *a)
 		    "the Kubernetes API server does not accept its "
 		    "service-account token (HTTP 401)");
 	}
-	c->next_ms = clock_mono_ms() + (c->denials > 0 ? AGAIN_MS : EVERY_MS);
+	c->next_ms = clock_mono_ms() + (c->denials + c->silences > 0 ? AGAIN_MS : EVERY_MS);
 }
 
 /* NULL: out of memory. */
@@ -58,12 +60,13 @@ void write_check_tick(struct write_check *c, const char *ns,
 	    .path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
 	    .accept = "application/json",
 	    .type = "application/json",
+	    .until_ms = now_ms + ANSWER_MS,
 	    .done = on_answer,
 	    .arg = c};
 	char *body;
 
 	if (ns == NULL)
-		c->denials = 0;
+		c->denials = c->silences = 0;
 	if (c->asked || now_ms < c->next_ms || ns == NULL ||
 	    !api_is_up(c->api) || (body = review_of(ns, config_map)) == NULL)
 		return;
@@ -73,7 +76,16 @@ void write_check_tick(struct write_check *c, const char *ns,
 	free(body);
 }
 
-const char *write_check_denial(const struct write_check *c)
+bool write_check_is_denied(const struct write_check *c)
 {
-	return c->denials >= DENIALS ? c->why : "";
+	return c->denials >= IN_A_ROW;
+}
+
+const char *write_check_alarm(const struct write_check *c)
+{
+	if (write_check_is_denied(c))
+		return c->why;
+	return c->silences >= IN_A_ROW
+		   ? "the API server does not answer in time"
+		   : "";
 }

@@ -12,7 +12,7 @@ struct write_check {
 	struct api *api;
 	bool asked;
 	uint64_t next_ms;
-	unsigned denials; /* in a row */
+	unsigned denials, silences; /* in a row */
 	char ns[64];      /* that was asked about */
 	char why[300];    /* of the last denial */
 };
@@ -21,7 +21,8 @@ struct write_check {
  * that ConfigMap; NULL if there is none. */
 void write_check_tick(struct write_check *c, const char *ns,
     const char *config_map, uint64_t now_ms);
-/* For operators; "" unless the API server keeps saying no. */
-const char *write_check_denial(const struct write_check *c);
+/* For operators; "" unless the API server keeps saying no, or nothing. */
+const char *write_check_alarm(const struct write_check *c);
+bool write_check_is_denied(const struct write_check *c);
 
 #endif
