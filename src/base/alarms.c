@@ -4,9 +4,10 @@
 #include <string.h>
 
 static const struct alarm_advice rows[ALARM_KINDS] = {
-#define ALARM_ROW(symbol, kind, is_layer, effect, breaks, runbook, action)     \
+#define ALARM_ROW(                                                             \
+    symbol, kind, is_layer, effect, breaks, runbook, messages, action)         \
 	{is_layer, EFFECT_##effect, BREAKS_##breaks, #symbol, #kind,           \
-	    "docs/runbooks/" runbook, action},
+	    "docs/runbooks/" runbook, messages, action},
 #include "base/alarms.def"
 #undef ALARM_ROW
 };

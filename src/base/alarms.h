@@ -41,8 +41,9 @@ struct alarm_advice {
 	enum alarm_effect effect;
 	enum alarm_breaks breaks;
 	const char *symbol;
-	const char *kind;    /* as JSON and metrics have it */
-	const char *runbook; /* its path in the manual, with an anchor */
+	const char *kind;     /* as JSON and metrics have it */
+	const char *runbook;  /* its path in the manual, with an anchor */
+	const char *messages; /* how they read, for the manual */
 	const char *action;
 };
 

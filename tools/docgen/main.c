@@ -177,17 +177,30 @@ static void md_audit(void)
 	putchar('\n');
 }
 
-static void md_layers(void)
+static void md_alarm_rows(bool layers)
 {
-	puts("\n| layer | action |\n|---|---|");
+	printf("\n| %s | message | action |\n|---|---|---|\n",
+	    layers ? "layer" : "kind");
 	for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
 		const struct alarm_advice *a = alarm_advice(kind);
 
-		if (a->is_layer)
-			printf("| [`%s`](%s) | %s |\n", a->symbol,
-			    strrchr(a->runbook, '/') + 1, a->action);
+		if (a->is_layer == layers)
+			printf("| [`%s`](%s) | %s | %s |\n",
+			    layers ? a->symbol : a->kind,
+			    strrchr(a->runbook, '/') + 1, a->messages,
+			    a->action);
 	}
 	putchar('\n');
+}
+
+static void md_layers(void)
+{
+	md_alarm_rows(true);
+}
+
+static void md_alarms(void)
+{
+	md_alarm_rows(false);
 }
 
 /* ---- A page ---- */
@@ -204,6 +217,7 @@ static const struct table {
     {"events", md_events},
     {"audit", md_audit},
     {"layers", md_layers},
+    {"alarms", md_alarms},
 };
 
 /* The table that a line names after that mark, or NULL. */
