@@ -4,7 +4,7 @@
 # so that the machine's drift cancels out.  A ratio is this build's figure over
 # the release's.
 
-RELEASE=${RELEASE:-1.2.0}
+RELEASE=${RELEASE:-1.3.0}
 
 release_cluster() {
 	three_nodes

@@ -680,6 +680,8 @@ figure_size() {
 . "$ROOT/tests/bench/suspend.sh"
 # shellcheck source=tests/bench/restore.sh
 . "$ROOT/tests/bench/restore.sh"
+# shellcheck source=tests/bench/health.sh
+. "$ROOT/tests/bench/health.sh"
 # shellcheck source=tests/bench/import.sh
 . "$ROOT/tests/bench/import.sh"
 # shellcheck source=tests/bench/profile.sh

@@ -308,6 +308,16 @@ check "a certificate's URL opens in a new tab without a new link" shows "Revoked
 # ---- Nodes are killed -----------------------------------------------------------
 
 visit '' >/dev/null
+signer=$(pgrep -P "${PID[west]}")
+kill -STOP "$signer"
+must "east hears of west's stopped signer" wait_for 30 status_of east '.health.layer == "signer"'
+check "another node's failed layer stands first, with its action" matches \
+	'west cannot issue certificates in time.*signer process.*restart the node'
+check "a failed layer looks right" looks_right layer
+kill -CONT "$signer"
+must "west is sound again" wait_for 30 status_of east '.health.layer == null'
+must "a pod has a certificate of south" wait_for 30 request "$T/stranded" \
+	"$(token east shop stranded --pod stranded-7d9f)" --server "$(at south)"
 must "south's issuer is retired" q issuer retire south
 check "a node that is up but issues nothing has no green tick" matches 'south\s+✕\snot issuing\s+(voter|leader)'
 check "and there is something to do" browser until "document.querySelector('[data-alarm=not_issuing] .action') !== null"
@@ -345,6 +355,12 @@ node_start east
 node_start west
 must "two nodes are back" node_wait east
 check "the restart has ended the session" matches "Operator sign-in required.*The session has ended"
+must "south's issuer is revoked" q issuer revoke south --passphrase-file "$T/passphrase" --server "$(at east)"
+browser open "$(link east)" >/dev/null
+check "pods that are cut off stand first, and are listed" matches \
+	'Pods hold certificates that are no longer trusted.*shop.stranded\s+stranded-7d9f'
+check "pods that are cut off look right" looks_right cut-off
+browser open about:blank >/dev/null
 must "operators allow a window" q policy set --offline-window 72h --server "$(at east)"
 node_kill west
 must "east goes offline" wait_for 15 status_of east '.offline.since != null'
