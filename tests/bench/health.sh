@@ -20,7 +20,7 @@ cpu_ns_all() {
 idle_turns() { # [folder of the programs]
 	local i before seconds=20
 	PATH=${1:+$1:}$PATH
-	three_nodes --offline-window 72h >&2
+	three_nodes >&2
 	sleep 10
 	for ((i = 0; i < RUNS; i++)); do
 		before=$(cpu_ns_all) && sleep "$seconds" &&
@@ -28,11 +28,11 @@ idle_turns() { # [folder of the programs]
 	done
 }
 
-# Both clusters run at the same time.
+# Both clusters run at the same time.  The second starts later, so that it finds other addresses free.
 figure_idle() {
 	local release
 	release=$("$ROOT/tests/releases/build.sh" "$RELEASE") || exit 1
-	paste <(idle_turns) <(idle_turns "$release/build/bin") |
+	paste <(idle_turns) <(sleep 3 && idle_turns "$release/build/bin") |
 		jq -Rc 'split("\t") | map(tonumber) | {cpu_us_a_second: .[0], release_cpu_us_a_second: .[1],
 			cpu_ratio: (.[0] / .[1] * 100 | round / 100)}' |
 		figure idle "$(jq -nc --arg release "$RELEASE" '{$release, nodes: 3}')"
