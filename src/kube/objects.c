@@ -1,7 +1,7 @@
 /* objects.c -- which of them is not as it should be; objects_write.c mends it.
  *
- * Contents are never read back.  The API server's answer to a write has the
- * object's new version; as long as the version that is seen there is this one,
+ * Contents are read back only in the API server's answer to a write.  That has
+ * the object's new version; as long as the version that is seen there is this one,
  * nobody else has written.  What is written anew although it was right changes
  * nothing, and no version, so in doubt it is written. */
 #include "kube/objects_internal.h"
@@ -382,8 +382,7 @@ enum code objects_want(
 			return err_nomem(e);
 		buf_free(&o->pem[i]);
 		o->pem[i] = now;
-		if (i == CONTENT_CRLS)
-			o->crl_sum = objects_sum(pem[i]);
+		o->sums[i] = objects_sum(pem[i]);
 		o->judge_ms = 0;
 		for (enum kind k = 0; k < KINDS; k++)
 			if ((int)object_kinds[k].content == i)

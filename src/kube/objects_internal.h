@@ -10,7 +10,7 @@
 
 #define MANAGER "quorate"
 #define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */
-#define CRL_SUM "quorate.io/crl-sum"     /* another: objects->crl_sum */
+#define CRL_SUM "quorate.io/crl-sum"     /* another: of the CRLs */
 #define RESTORED "quorate.io/restored"   /* another: objects_were_restored */
 #define ROOTS_SUM "quorate.io/roots-sum" /* another: of the roots we wrote */
 #define SUM_ROOM 17
@@ -81,9 +81,9 @@ struct objects {
 	uint64_t judge_ms;  /* when that is due again; 0: it is out of date */
 	bool restored;      /* objects_were_restored */
 	bool marks_restore; /* in the CRL_MAP that it writes */
-	/* The start of the CRLs' SHA-256.  Two nodes without a quorum can reach
-	 * one kube_age with different CRLs. */
-	uint64_t crl_sum;
+	/* The start of each pem's SHA-256.  Two nodes without a quorum can
+	 * reach one kube_age with different CRLs. */
+	uint64_t sums[CONTENTS];
 	bool bundle_inherited; /* the incumbent created ISTIO_BUNDLE */
 	bool moving;           /* the mesh, from another CA to us */
 	struct place *places;  /* by name */

@@ -318,7 +318,7 @@ static bool has_other_crls(const struct objects *o, const struct place *p)
 	       objects_may_be_newer(o, p, CRL_MAP) &&
 	       (c->crl_index != o->age.crl_index ||
 		   c->unlogged != o->age.unlogged ||
-		   (c->unlogged != 0 && c->crl_sum != o->crl_sum));
+		   (c->unlogged != 0 && c->crl_sum != o->sums[CONTENT_CRLS]));
 }
 
 static const char *namespace_lacks(

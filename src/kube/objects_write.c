@@ -25,6 +25,7 @@ struct put {
 	struct objects *o;
 	enum kind kind;
 	char place[64];
+	uint64_t sum;     /* of its content */
 	bool was_refused; /* it counts in asked_refused */
 	bool had_failed;  /* and in asked_again */
 };
@@ -99,6 +100,22 @@ static void put_failed(struct objects *o, struct place *p, enum kind kind,
 	}
 }
 
+/* A mutating admission webhook or policy changes a write that it accepts. */
+static bool was_altered(const struct put *put, const json_t *stored)
+{
+	const char *kind = json_string_value(json_object_get(stored, "kind"));
+	const char *content;
+
+	if (put->kind >= MAPS || kind == NULL || strcmp(kind, "ConfigMap") != 0)
+		return false;
+	content = json_string_value(json_object_get(
+	    json_object_get(stored, "data"), object_kinds[put->kind].key));
+	return content == NULL || objects_sum(span_str(content)) != put->sum;
+}
+
+static const struct api_answer altered = {
+    .status = 422, .why = "an admission webhook or policy changes its content"};
+
 static void on_put(void *arg, const struct api_answer *a)
 {
 	struct put *put = arg;
@@ -116,6 +133,9 @@ static void on_put(void *arg, const struct api_answer *a)
 		c->asked = false;
 	if (c != NULL && version == NULL) {
 		put_failed(o, p, put->kind, a);
+	} else if (c != NULL && was_altered(put, now)) {
+		c->written[0] = '\0';
+		put_failed(o, p, put->kind, &altered);
 	} else if (c != NULL) {
 		if (put->kind < MAPS)
 			o->incumbents[put->kind].gone = true;
@@ -144,7 +164,7 @@ static bool annotate_crls(json_t *body, const struct objects *o)
 	const struct kube_age *age = &o->age;
 	char text[48], sum[SUM_ROOM];
 
-	objects_sum_text(sum, o->crl_sum);
+	objects_sum_text(sum, o->sums[CONTENT_CRLS]);
 	snprintf(text, sizeof(text), "%llu.%llu",
 	    (unsigned long long)age->crl_index,
 	    (unsigned long long)age->unlogged);
@@ -164,7 +184,7 @@ static bool annotate(json_t *body, const struct objects *o, enum kind kind)
 
 	if (kind == CRL_MAP)
 		return annotate_crls(body, o);
-	objects_sum_text(sum, objects_sum(buf_span(&o->pem[CONTENT_ROOTS])));
+	objects_sum_text(sum, o->sums[CONTENT_ROOTS]);
 	return !object_kinds[kind].is_istio_s ||
 	       json_object_set_new(json_object_get(body, "metadata"),
 		   "annotations", json_pack("{s:s}", ROOTS_SUM, sum)) == 0;
@@ -221,8 +241,7 @@ static bool put(struct objects *o, const struct place *p, enum kind kind)
 	char path[250];
 	struct api_request r = {.method = "PATCH",
 	    .path = path,
-	    .accept = "application/json;g=meta.k8s.io;v=v1;"
-		      "as=PartialObjectMetadata",
+	    .accept = "application/json",
 	    .type = "application/apply-patch+yaml",
 	    .done = on_put};
 	struct put *put = malloc(sizeof(*put));
@@ -235,6 +254,7 @@ static bool put(struct objects *o, const struct place *p, enum kind kind)
 	    .kind = kind,
 	    .was_refused = p->copies[kind].refused,
 	    .had_failed = p->copies[kind].failures > 0};
+	put->sum = o->sums[object_kinds[kind].content];
 	snprintf(put->place, sizeof(put->place), "%s", p->name);
 	put_path(o, p, kind, path, sizeof(path));
 	r.body = buf_span(&o->body[kind]);

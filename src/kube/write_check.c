@@ -38,7 +38,8 @@ static void on_answer(void *arg, const struct api_answer *a)
 		    "the Kubernetes API server does not accept its "
 		    "service-account token (HTTP 401)");
 	}
-	c->next_ms = clock_mono_ms() + (c->denials + c->silences > 0 ? AGAIN_MS : EVERY_MS);
+	c->next_ms = clock_mono_ms() +
+		     (c->denials + c->silences > 0 ? AGAIN_MS : EVERY_MS);
 }
 
 /* NULL: out of memory. */

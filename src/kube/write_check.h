@@ -13,8 +13,8 @@ struct write_check {
 	bool asked;
 	uint64_t next_ms;
 	unsigned denials, silences; /* in a row */
-	char ns[64];      /* that was asked about */
-	char why[300];    /* of the last denial */
+	char ns[64];                /* that was asked about */
+	char why[300];              /* of the last denial */
 };
 
 /* To be called a few times a second.  ns: a namespace in which the node keeps

@@ -13,3 +13,4 @@ LDFLAGS_test_access_check := $(LDFLAGS_test_objects)
 LDFLAGS_test_watch := $(LDFLAGS_test_objects)
 LDFLAGS_test_others := -Wl,--wrap=lookup
 LDFLAGS_test_pages := $(LDFLAGS_test_objects)
+LDFLAGS_test_write_check := $(LDFLAGS_test_objects)

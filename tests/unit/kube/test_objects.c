@@ -298,6 +298,23 @@ TEST(a_refusal_is_told_and_tried_again)
 	assert_true(objects_are_current(o));
 }
 
+#define STORED(version, crls)                                                  \
+	"{\"kind\":\"ConfigMap\",\"metadata\":{\"resourceVersion\":\"" version \
+	"\"},\"data\":{\"ca-crl.pem\":\"" crls "\"}}"
+
+TEST(a_write_that_admission_has_changed_does_not_count)
+{
+	one_at_11();
+	want("ROOT\n", "CRL 2\n");
+	fake_answer(CRLS, 200, STORED("12", ""));
+	alarm_says("namespace shop: an admission webhook or policy changes");
+	assert_false(objects_are_current(o));
+	later(1000);
+	fake_answer(CRLS, 200, STORED("13", "CRL 2\\n"));
+	alarm_says(NULL);
+	assert_true(objects_are_current(o));
+}
+
 TEST(an_alarm_ends_with_its_namespace)
 {
 	one_at_11();
