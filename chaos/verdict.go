@@ -27,7 +27,25 @@ const (
 )
 
 type nodeVerdict struct {
-	Health struct{ State, Summary string }
+	Health    struct{ State, Summary string }
+	Alarms    []string
+	DenyRules struct{ Held []any } `json:"deny_rules"`
+	Members   []struct {
+		State    string
+		Promises map[string]struct{ Kept string }
+	}
+}
+
+// isSound allows for a deny rule that outlasts its block, which a lost journal brings about.
+func (v nodeVerdict) isSound() bool {
+	for _, m := range v.Members {
+		for _, p := range m.Promises {
+			if m.State == "voter" && p.Kept != "yes" {
+				return false
+			}
+		}
+	}
+	return v.Health.State == "healthy" || len(v.DenyRules.Held) > 0 && len(v.Alarms) == 0
 }
 
 type environmentFault struct {
@@ -240,8 +258,8 @@ func (w *world) falseAlarm() error {
 	return within(recoverWithin, func() error {
 		for _, n := range w.nodes {
 			s, err := read[nodeVerdict](w, n.https("/v1/status"))
-			if err != nil || !n.isOld() && s.Health.State != "healthy" {
-				return cmp.Or(err, fmt.Errorf("%s says: %s", n.name, s.Health.Summary))
+			if err != nil || !n.isOld() && !s.isSound() {
+				return cmp.Or(err, fmt.Errorf("%s says: %s %q", n.name, s.Health.Summary, s.Alarms))
 			}
 		}
 		return nil

@@ -1,4 +1,5 @@
 /* quorate status: the verdict on the trust domain, from all nodes that answer. */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -15,6 +16,8 @@
 #include "verdict/health.h"
 #include "json/json.h"
 
+#define CLOCKS_APART_S 300
+
 /* Only its owner has the operator's certificate.  Nodes look at its key, and
  * not at its time, so nothing stops with it. */
 static void add_own_end(json_t *o, const struct session *s)
@@ -29,6 +32,22 @@ static void add_own_end(json_t *o, const struct session *s)
 			own.not_after, "ends_in_s",
 			(json_int_t)own.not_after_s - (json_int_t)now_s, "soon",
 			0));
+}
+
+/* Nodes whose clocks are wrong together cannot notice that. */
+static void compare_clocks(json_t *o, const struct node_status *st)
+{
+	int64_t ahead_s =
+	    ((int64_t)st->clock_ms - (int64_t)clock_unix_ms()) / 1000;
+
+	if (st->clock_ms != 0 && llabs(ahead_s) >= CLOCKS_APART_S)
+		(void)json_array_append_new(json_object_get(o, "warnings"),
+		    json_sprintf(
+			"the clock of node %llu is %lld s %s this machine's. If "
+			"this machine's is right, the nodes may refuse valid "
+			"tokens and commands: see docs/runbooks/clock-skew.md",
+			(unsigned long long)st->id, llabs(ahead_s),
+			ahead_s > 0 ? "ahead of" : "behind"));
 }
 
 static void add_unknown(json_t *o, const char *what, struct err *why)
@@ -109,6 +128,7 @@ static enum code judge(
 	if (rc != E_OK || (rc = node_status_read(out, o, e)) != E_OK)
 		return rc;
 	st = *out;
+	compare_clocks(o, st);
 	if (!st->quorum.yes)
 		s->local = st; /* its own log is all that the node knows */
 	add_unrenewed(s, o, st);

@@ -8,6 +8,7 @@
 #include "node/issuance/publish.h"
 #include "node/raft/reads.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -544,7 +545,11 @@ bool publish_failing(struct node *n, char *why, size_t size)
 		return false;
 	pthread_mutex_lock(&p->lock);
 	failing = p->why[0] != '\0';
-	text_fit(why, size, "publish.dir is not up to date: %s", p->why);
+	/* Landlock grants access to a directory, and not to its name. */
+	text_fit(why, size, "publish.dir is not up to date: %s%s", p->why,
+	    n->confined && strstr(p->why, strerror(EACCES)) != NULL
+		? "; if that directory was replaced, restart the node"
+		: "");
 	pthread_mutex_unlock(&p->lock);
 	return failing || (n->kube != NULL && kube_alarm(n->kube, why, size));
 }

@@ -47,7 +47,8 @@ struct probes {
 		sem_t wake;
 		bool runs;
 	} disk, watcher;
-	int file; /* the disk thread's, and unlinked; -1: not open */
+	int file;            /* the disk thread's, and unlinked; -1: not open */
+	unsigned files_seen; /* that thread's too: a bit for each of needed[] */
 	atomic_uint_fast64_t starved_ms; /* when the CPU was last short */
 	struct errands errands;          /* under n->shared.lock */
 	/* The watcher's: */
@@ -89,18 +90,27 @@ static int write_block(int fd)
 		   : errno;
 }
 
-/* The node goes on with files that are open, but would not start again. */
-static const char *deleted_file(const struct probes *p)
+/* The node goes on with what it has open or in memory, but would not start
+ * again without these. */
+static const char *const needed[] = {DATADIR_NODE "/raft/data.mdb",
+    DATADIR_NODE "/state/data.mdb", DATADIR_MESH_KEY, DATADIR_API_KEY,
+    DATADIR_ID, DATADIR_CONFIG, DATADIR_SIGNER "/" SIGNER_KEYS,
+    DATADIR_SIGNER "/" SIGNER_SEAL_KEY};
+
+/* Only a file that was there counts, because not every node has all. */
+static const char *deleted_file(struct probes *p)
 {
-	static const char *const needed[] = {DATADIR_NODE "/raft/data.mdb",
-	    DATADIR_NODE "/state/data.mdb", DATADIR_MESH_KEY};
 	char path[PATH_MAX];
 
-	for (size_t i = 0; i < sizeof(needed) / sizeof(*needed); i++)
-		if (fs_join(path, sizeof(path), p->n->dir, needed[i], NULL) ==
-			E_OK &&
-		    fs_is_absent(path))
+	for (size_t i = 0; i < sizeof(needed) / sizeof(*needed); i++) {
+		if (fs_join(path, sizeof(path), p->n->dir, needed[i], NULL) !=
+		    E_OK)
+			continue;
+		if (!fs_is_absent(path))
+			p->files_seen |= 1U << i;
+		else if ((p->files_seen & 1U << i) != 0)
 			return needed[i];
+	}
 	return NULL;
 }
 
@@ -129,8 +139,10 @@ static void probe_disk(struct probes *p)
 		    (unsigned long long)took_ms, NODE_ANSWER_MS);
 	} else if ((deleted = deleted_file(p)) != NULL) {
 		(void)text_fit(why, sizeof(why),
-		    "%s/%s is no longer on its disk, so do not restart the "
-		    "node; replace it",
+		    "%s/%s is no longer on its disk, so it would not start "
+		    "again; "
+		    "unless that file is a key or node.yaml and you have a "
+		    "copy, replace the node",
 		    p->n->dir, deleted);
 		evidence_doubt(v, PROBE_DISK, why);
 	} else if (unmade != 0) {

@@ -68,6 +68,19 @@ def unfinished(model, node, status):
             yield "it has signed no CRL since its offline window was turned off"
 
 
+def is_unexplained(status):
+    """A node that makes promises is unwell, although it has no alarm and no workload suffers."""
+    if "cut_off" not in status or status["alarms"]:
+        return False
+    unkept = any(
+        promise["kept"] == "unknown"
+        for member in status["members"]
+        if member["state"] == "voter"
+        for promise in (member["promises"] or {}).values()
+    )
+    return unkept or status["cut_off"] is None or status["health"]["layer"] is not None
+
+
 def at_rest(w):
     """Each node runs (L3), has finished what the step began, and has no alarm (L6)."""
     yield from w.installation.exited()
@@ -87,6 +100,8 @@ def at_rest(w):
         for alarm in status["alarms"] if model.whole() else ():
             if not any(re.search(pattern, alarm) for pattern in expected_alarms(model)):
                 yield Violation("L6", f"{node.name} has the alarm: {alarm}", alarm[:24])
+        if model.whole() and is_unexplained(status):
+            yield Violation("L6", f"{node.name} says: {status['health']['summary']}", "verdict")
 
 
 def operators_reach(w):

@@ -49,6 +49,12 @@ static const struct {
 	const char *change, *state, *summary, *next;
 } rows[] = {
     {"", "healthy", "2 nodes are reachable", NULL},
+    {"'cut_off':null,'cut_off_why':'it reads'", "degraded",
+	"does not know whether any pods are cut off: it reads", "Wait"},
+    {PROMISED("'proxies':{'kept':'no','reason':'permissions','cause':'c'}"),
+	"degraded", "cannot give proxies what they need: c", "RBAC"},
+    {PROMISED("'proxies':{'kept':'no','reason':'permissions'}") "," OFFLINE,
+	"degraded", "there has been no quorum", "health-checks.md"},
     {"'members':[" SELF "," PEER("'reachable':true,'witness':true") "]",
 	"healthy", "2 nodes", NULL},
     {"'members':[" SELF ",{'id':2,'state':'removed'}]", "healthy", "only node",
