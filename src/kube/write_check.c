@@ -19,24 +19,27 @@ static void on_answer(void *arg, const struct api_answer *a)
 	struct write_check *c = arg;
 	json_auto_t *review =
 	    json_loadb((const char *)a->body.p, a->body.len, 0, NULL);
-	const json_t *allowed =
-	    json_object_get(json_object_get(review, "status"), "allowed");
+	const json_t *status = json_object_get(review, "status");
+	const char *error =
+	    json_string_value(json_object_get(status, "evaluationError"));
 
 	c->asked = false;
 	c->silences = a->status == 0 && a->lost ? c->silences + 1 : 0;
-	if (json_is_true(allowed)) {
-		c->denials = 0;
-	} else if (json_is_false(allowed)) {
+	if (json_is_false(json_object_get(status, "allowed"))) {
 		c->denials++;
 		text_fit(c->why, sizeof(c->why),
 		    "its Kubernetes service account has no permission to patch "
-		    "ConfigMaps in namespace %s",
-		    c->ns);
+		    "ConfigMaps in namespace %s%s%s",
+		    c->ns, error != NULL ? ": " : "",
+		    error != NULL ? error : "");
 	} else if (a->status == 401) {
 		c->denials++;
 		text_fit(c->why, sizeof(c->why),
 		    "the Kubernetes API server does not accept its "
 		    "service-account token (HTTP 401)");
+	} else if (a->status != 0 && a->status != 429 && a->status < 500) {
+		/* If reviews are not allowed, only a write can tell. */
+		c->denials = 0;
 	}
 	c->next_ms = clock_mono_ms() +
 		     (c->denials + c->silences > 0 ? AGAIN_MS : EVERY_MS);

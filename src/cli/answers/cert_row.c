@@ -103,6 +103,8 @@ uint64_t cert_row_end_s(const struct cert_row *c)
 
 struct mesh_cert cert_row_in_mesh(const struct cert_row *c)
 {
+	/* One that was issued offline is older than its record. */
+	const char *issued = c->offline[0] != '\0' ? c->offline : c->time;
 	uint64_t ms;
 
 	return (struct mesh_cert){.cluster = span_str(c->cluster),
@@ -110,7 +112,7 @@ struct mesh_cert cert_row_in_mesh(const struct cert_row *c)
 	    .pod = span_str(c->pod_name[0] != '\0' ? c->pod_name : c->machine),
 	    .ztunnel = span_str(c->agent_name),
 	    .issuer = c->issuer,
-	    .issued_ms = time_read(span_str(c->time), &ms) ? ms : 0,
+	    .issued_ms = time_read(span_str(issued), &ms) ? ms : 0,
 	    .until_s = cert_row_end_s(c),
 	    .revoked = c->is_revoked,
 	    .by_token = strcmp(c->via, "cert") != 0};

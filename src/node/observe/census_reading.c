@@ -41,8 +41,9 @@ struct pass {
 
 /* ---- One certificate ---- */
 
+/* One that was issued offline is older than its record. */
 static enum code note(struct pass *p, const struct ca_issue *i,
-    uint64_t issued_ms, bool revoked, struct err *e)
+    uint64_t logged_ms, bool revoked, struct err *e)
 {
 	struct census_reading *r = p->r;
 	char issuer[2 * CA_KEY_ID_LEN + 1];
@@ -51,7 +52,7 @@ static enum code note(struct pass *p, const struct ca_issue *i,
 	    .pod = i->pod_name.len > 0 ? i->pod_name : i->machine,
 	    .ztunnel = i->agent_name,
 	    .issuer = issuer,
-	    .issued_ms = issued_ms,
+	    .issued_ms = i->offline_ms != 0 ? i->offline_ms : logged_ms,
 	    .until_s = i->not_after_s,
 	    .revoked = revoked,
 	    .by_token = i->via != CA_VIA_CERT};
@@ -92,10 +93,6 @@ static bool slice_is_over(void *arg)
 
 static enum code read_log(struct pass *p, struct err *e)
 {
-	if (p->to.index == 0)
-		p->to.index = ca_applied(p->walk.ca);
-	if (p->walk.cursor == UINT64_MAX)
-		p->walk.cursor = search_position(p->to.index + 1);
 	return search_index_run(p->r->n->search_index, &p->walk, e);
 }
 
@@ -112,8 +109,7 @@ static enum code note_journaled(struct pass *p, struct span raw, struct err *e)
 	if (rc == E_OK && entry->kind == CA_ISSUE &&
 	    (rc = search_status(p->walk.ca, p->walk.view, &entry->u.issue,
 		 p->query.now_s, &status, e)) == E_OK)
-		rc = note(p, &entry->u.issue, entry->u.issue.offline_ms,
-		    status.listed, e);
+		rc = note(p, &entry->u.issue, 0, status.listed, e);
 	wire_free(mem);
 	free(entry);
 	return rc;
@@ -163,17 +159,29 @@ static enum code run_slice(struct pass *p, slice_fn *read, struct err *e)
 	return rc;
 }
 
+/* A merge empties the journal, and its cursors then begin anew.  That takes log
+ * entries. */
+static enum code plan(struct pass *p, struct err *e)
+{
+	(void)e;
+	if (p->to.index == 0)
+		p->to.index = ca_applied(p->walk.ca);
+	p->to.journal = p->to.index == p->from.index ? p->from.journal : 0;
+	p->walk.cursor = search_position(p->to.index + 1);
+	return E_OK;
+}
+
 static enum code run_pass(struct pass *p, struct err *e)
 {
 	enum code rc;
 
 	p->query.now_s = p->query.expires_after_s = clock_unix_ms() / 1000;
-	p->to.journal = p->from.journal;
 	p->walk = (struct search_walk){.query = &p->query,
 	    .issued = note_logged,
 	    .must_stop = slice_is_over,
-	    .arg = p,
-	    .cursor = UINT64_MAX};
+	    .arg = p};
+	if ((rc = run_slice(p, plan, e)) != E_OK)
+		return rc;
 	do
 		rc = run_slice(p, read_journal, e);
 	while (rc == E_EXHAUSTED);
@@ -206,6 +214,8 @@ enum code census_reading_go_on(struct census_reading *r, struct err *e)
 	size_t known = cut_off_workloads(r->cut_off);
 	struct pass first = {.r = r, .from = r->read};
 	struct pass second = {.r = r, .is_second = true};
+	bool refuses_some = refusals_are_of_any_issuer(r->refusals) ||
+			    json_object_size(refusals_issuers(r->refusals)) > 0;
 	enum code rc;
 
 	if (refusals_are_none(r->refusals)) {
@@ -213,13 +223,19 @@ enum code census_reading_go_on(struct census_reading *r, struct err *e)
 		return E_OK;
 	}
 	select_issuers(r->refusals, &first.query.select);
-	if ((rc = run_pass(&first, e)) != E_OK)
+	if (refuses_some && (rc = run_pass(&first, e)) != E_OK)
 		return rc;
 	if (cut_off_workloads(r->cut_off) == known)
 		second.from = r->read;
 	second.to.index = first.to.index;
 	r->read = first.to;
-	return census_reading_has_any(r) ? run_pass(&second, e) : E_OK;
+	if (cut_off_workloads(r->cut_off) == 0 &&
+	    json_object_size(refusals_clusters(r->refusals)) == 0)
+		return E_OK;
+	rc = run_pass(&second, e);
+	if (!refuses_some)
+		r->read = second.to;
+	return rc;
 }
 
 uint64_t census_reading_upto(const struct census_reading *r)
@@ -229,8 +245,11 @@ uint64_t census_reading_upto(const struct census_reading *r)
 
 bool census_reading_has_any(const struct census_reading *r)
 {
+	json_auto_t *rows = json_array();
+
 	return cut_off_workloads(r->cut_off) > 0 ||
-	       json_object_size(refusals_clusters(r->refusals)) > 0;
+	       renewals_add_rows(r->renewals, rows, NULL) != E_OK ||
+	       json_array_size(rows) > 0;
 }
 
 json_t *census_reading_json(const struct census_reading *r)

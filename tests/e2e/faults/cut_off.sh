@@ -32,6 +32,19 @@ must "pod a has a certificate of east" wait_for 20 pod east a
 must "pod b has one of south" wait_for 20 pod south b
 check "nothing is cut off" wait_for 30 of_node east '.cut_off.workloads == 0 and .unrenewed == []'
 
+# ---- A pod whose earlier certificate is logged later ----
+
+must "west stops first" node_stop west
+must "south stops too" node_stop south
+must "east goes offline alone" wait_for 20 status_of east '.offline.since != null'
+must "pod b has a certificate of east's journal" wait_for 20 pod east b
+must "east stops" node_stop east
+node_start west
+node_start south
+must "pod b renews at south" wait_for 30 pod south b
+node_start east
+must "east merges its journal" wait_for 30 status_of east '.quorum and .offline.journaled == 0'
+
 # ---- Behind more certificates than the command reads ----
 
 must "load begins" load_start east "${ADDR[east]}:8443"

@@ -50,6 +50,14 @@ TEST(an_error_does_not_end_a_denial)
 	assert_non_null(strstr(write_check_alarm(&check), "HTTP 401"));
 }
 
+TEST(a_denial_ends_also_where_reviews_are_forbidden)
+{
+	next_review(401, "");
+	next_review(401, "");
+	next_review(403, "");
+	assert_string_equal(write_check_alarm(&check), "");
+}
+
 TEST(silence_is_an_alarm_and_no_denial)
 {
 	next_review(0, "");
