@@ -32,20 +32,23 @@ type nodeVerdict struct {
 	DenyRules struct{ Held []any } `json:"deny_rules"`
 	Members   []struct {
 		State    string
-		Promises map[string]struct{ Kept string }
+		Promises map[string]struct{ Kept, Cause string }
 	}
 }
 
-// isSound allows for a deny rule that outlasts its block, which a lost journal brings about.
+// isSound allows for what the loss of a node really leaves behind: a deny rule that outlasts its
+// block, and revoked certificates that no CRL can list.
 func (v nodeVerdict) isSound() bool {
+	isOther := func(alarm string) bool { return !strings.Contains(alarm, "its node was removed") }
 	for _, m := range v.Members {
 		for _, p := range m.Promises {
-			if m.State == "voter" && p.Kept != "yes" {
+			if m.State == "voter" && p.Kept != "yes" && isOther(p.Cause) {
 				return false
 			}
 		}
 	}
-	return v.Health.State == "healthy" || len(v.DenyRules.Held) > 0 && len(v.Alarms) == 0
+	return v.Health.State == "healthy" ||
+		len(v.DenyRules.Held)+len(v.Alarms) > 0 && !slices.ContainsFunc(v.Alarms, isOther)
 }
 
 type environmentFault struct {

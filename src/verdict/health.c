@@ -284,7 +284,8 @@ static void judge_idle(const struct verdict *v)
 	else
 		put(v, "next",
 		    "If its issuer is retired, run quorate issuer rotate with "
-		    "that cluster's name. For any other reason, see " RUNBOOKS
+		    "that cluster's name. If it is revoked, replace the node. "
+		    "For any other reason, see " RUNBOOKS
 		    "health-checks.md#issuer.");
 }
 
@@ -313,6 +314,12 @@ static void judge_alarms(const struct verdict *v)
 
 /* ---- By the promises ---- */
 
+static void follow_layer(const struct verdict *v, const struct alarm_advice *a)
+{
+	put(v, "layer", "%s", a->symbol);
+	put(v, "next", "%s See %s.", a->action, a->runbook);
+}
+
 static void judge_layer(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
@@ -322,7 +329,6 @@ static void judge_layer(const struct verdict *v)
 	judge(v, f->any_issues ? DEGRADED : DOWN,
 	    f->any_issues ? "Degraded" : "Not issuing", "node %llu (%s) %s: %s",
 	    p->node, p->cluster, promise_broken(p->kind), p->cause);
-	put(v, "layer", "%s", p->alarm->symbol);
 	put(v, "title", "%s %s", p->cluster, promise_broken(p->kind));
 	put(v, "text", "%s%s",
 	    !f->any_issues ? NO_NEW_PODS "."
@@ -333,7 +339,7 @@ static void judge_layer(const struct verdict *v)
 		? "Proxies may accept certificates that you cannot revoke."
 		: "Some requests may get no certificate.",
 	    f->quorum && !offline ? "" : " There is no quorum.");
-	put(v, "next", "%s See %s.", p->alarm->action, p->alarm->runbook);
+	follow_layer(v, p->alarm);
 }
 
 static void judge_unknown(const struct verdict *v)
@@ -345,9 +351,13 @@ static void judge_unknown(const struct verdict *v)
 	    p->cluster, p->cause);
 	put(v, "title", "It is not known whether %s works", p->cluster);
 	put(v, "text", "Requests to that node may fail.");
-	put(v, "next",
-	    "If this lasts, ask that node with quorate status --server, and "
-	    "look at its log.");
+	if (p->alarm != NULL && p->alarm->is_layer)
+		follow_layer(v, p->alarm);
+	else
+		put(v, "next",
+		    "If this lasts, ask that node with quorate status "
+		    "--server, "
+		    "and look at its log.");
 }
 
 static void judge_pods_unknown(const struct verdict *v)

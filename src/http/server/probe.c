@@ -22,8 +22,8 @@ static enum code system_error(const char *step, int number, struct err *e)
 }
 
 /* Linux takes a connection to the unspecified address for one to loopback. */
-static enum code dial(const struct http *h, uint16_t port, uint64_t until_ms,
-    int *fd, struct err *e)
+static enum code dial(
+    const char *host, uint16_t port, uint64_t until_ms, int *fd, struct err *e)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
 	    .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
@@ -33,7 +33,7 @@ static enum code dial(const struct http *h, uint16_t port, uint64_t until_ms,
 	int fault = 0;
 
 	(void)snprintf(service, sizeof(service), "%u", (unsigned)port);
-	if (getaddrinfo(h->listen, service, &hints, &a) != 0)
+	if (getaddrinfo(host, service, &hints, &a) != 0)
 		return system_error("its own address", ENOMEM, e);
 	*fd =
 	    socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -106,8 +106,16 @@ enum code http_probe(
 {
 	uint64_t until_ms = clock_mono_ms() + ms;
 	int fd = -1, spare;
-	enum code rc = dial(h, port, until_ms, &fd, e);
+	enum code rc = dial(h->listen, port, until_ms, &fd, e);
 
+	/* Such a port also takes IPv4, and the machine may have no other. */
+	if (rc == E_DENIED && strcmp(h->listen, "::") == 0 &&
+	    clock_mono_ms() < until_ms) {
+		if (fd >= 0)
+			(void)close(fd);
+		fd = -1;
+		rc = dial("0.0.0.0", port, until_ms, &fd, e);
+	}
 	if (rc == E_OK)
 		greet_as_proxy(h, fd);
 	if (rc == E_OK && alpn != NULL)

@@ -1,6 +1,7 @@
 #include "node/core/evidence.h"
 
 #include <stdarg.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/shown.h"
@@ -60,28 +61,41 @@ void evidence_good(struct evidence *v, enum probe p)
 	pthread_mutex_unlock(&v->lock);
 }
 
-void evidence_bad(struct evidence *v, enum probe p, enum alarm_kind layer,
-    bool refused, const char *fmt, ...)
+static void fail(struct evidence *v, enum probe p, const struct finding *how)
 {
 	struct finding *f = &v->of[p];
-	va_list ap;
 
 	pthread_mutex_lock(&v->lock);
 	end(f);
 	if (f->bad_ms == 0)
 		f->bad_ms = f->ended_ms;
 	f->owed += f->owed < OWED_MAX ? 2 : 0;
-	f->layer = layer;
-	f->refused = refused;
-	va_start(ap, fmt);
-	(void)text_vfit(f->why, sizeof(f->why), fmt, ap);
-	va_end(ap);
+	f->layer = how->layer;
+	f->refused = how->refused;
+	f->doubt = how->doubt;
+	memcpy(f->why, how->why, sizeof(f->why));
 	pthread_mutex_unlock(&v->lock);
 }
 
-void evidence_doubt(struct evidence *v, enum probe p, const char *why)
+void evidence_bad(struct evidence *v, enum probe p, enum alarm_kind layer,
+    bool refused, const char *fmt, ...)
 {
-	evidence_bad(v, p, ALARM_KINDS, false, "%s", why);
+	struct finding how = {.layer = layer, .refused = refused};
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)text_vfit(how.why, sizeof(how.why), fmt, ap);
+	va_end(ap);
+	fail(v, p, &how);
+}
+
+void evidence_doubt(
+    struct evidence *v, enum probe p, enum alarm_kind layer, const char *why)
+{
+	struct finding how = {.layer = layer, .doubt = true};
+
+	(void)text_fit(how.why, sizeof(how.why), "%s", why);
+	fail(v, p, &how);
 }
 
 struct finding evidence_of(struct evidence *v, enum probe p)
@@ -126,9 +140,8 @@ struct promise evidence_judge(struct evidence *v, enum probe p)
 		    hangs[p].awaited);
 	} else if (f.bad_ms != 0 &&
 		   (f.refused || f.ended_ms - f.bad_ms >= PROBE_PATIENCE_MS)) {
-		out = f.layer == ALARM_KINDS
-			  ? (struct promise){.kept = KEPT_UNKNOWN}
-			  : broken_by(f.layer, now_ms - f.ended_ms);
+		out = broken_by(f.layer, now_ms - f.ended_ms);
+		out.kept = f.doubt ? KEPT_UNKNOWN : KEPT_NO;
 		(void)text_fit(out.cause, sizeof(out.cause), "%s", f.why);
 	} else if (f.good_ms == 0 || out.age_ms >= EVIDENCE_OLD_MS) {
 		out = (struct promise){.kept = KEPT_UNKNOWN};

@@ -35,9 +35,10 @@ struct finding {
 	/* A failure takes two successes to make up for, so that a fault that
 	 * comes and goes is seen too. */
 	unsigned owed;
-	uint64_t bad_ms;       /* since then, successes have been owed */
-	bool refused;          /* by the system, which leaves no doubt */
-	enum alarm_kind layer; /* ALARM_KINDS: there is only a doubt */
+	uint64_t bad_ms; /* since then, successes have been owed */
+	bool refused;    /* by the system, which leaves no doubt */
+	bool doubt;      /* clients may be served all the same */
+	enum alarm_kind layer;
 	char why[PROMISE_CAUSE_MAX + 1];
 };
 
@@ -52,11 +53,12 @@ void evidence_good(struct evidence *v, enum probe p);
 void evidence_bad(struct evidence *v, enum probe p, enum alarm_kind layer,
     bool refused, const char *fmt, ...) PRINTF_LIKE(5, 6);
 /* The attempt has failed, although clients may be served. */
-void evidence_doubt(struct evidence *v, enum probe p, const char *why);
+void evidence_doubt(
+    struct evidence *v, enum probe p, enum alarm_kind layer, const char *why);
 
 struct finding evidence_of(struct evidence *v, enum probe p);
 bool evidence_is_due(struct evidence *v, enum probe p);
-/* Yes, no or unknown; a no names its row of alarms.def. */
+/* Yes, no or unknown; a failure names its row of alarms.def. */
 struct promise evidence_judge(struct evidence *v, enum probe p);
 
 #endif

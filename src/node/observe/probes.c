@@ -97,21 +97,31 @@ static const char *const needed[] = {DATADIR_NODE "/raft/data.mdb",
     DATADIR_ID, DATADIR_CONFIG, DATADIR_SIGNER "/" SIGNER_KEYS,
     DATADIR_SIGNER "/" SIGNER_SEAL_KEY};
 
-/* Only a file that was there counts, because not every node has all. */
-static const char *deleted_file(struct probes *p)
-{
-	char path[PATH_MAX];
+#define NEEDED (sizeof(needed) / sizeof(*needed))
 
-	for (size_t i = 0; i < sizeof(needed) / sizeof(*needed); i++) {
-		if (fs_join(path, sizeof(path), p->n->dir, needed[i], NULL) !=
-		    E_OK)
+/* The last is the external seal key.  False: there is none. */
+static bool needed_path(const struct node *n, size_t i, char out[PATH_MAX])
+{
+	const char *seal_key = n->datadir.config.seal_key_file;
+
+	if (i < NEEDED)
+		return fs_join(out, PATH_MAX, n->dir, needed[i], NULL) == E_OK;
+	return seal_key != NULL && seal_key[0] != '\0' &&
+	       span_copy(out, PATH_MAX, span_str(seal_key));
+}
+
+/* Only a file that was there counts, because not every node has all. */
+static bool has_deleted_file(struct probes *p, char path[PATH_MAX])
+{
+	for (size_t i = 0; i <= NEEDED; i++) {
+		if (!needed_path(p->n, i, path))
 			continue;
 		if (!fs_is_absent(path))
 			p->files_seen |= 1U << i;
 		else if ((p->files_seen & 1U << i) != 0)
-			return needed[i];
+			return true;
 	}
-	return NULL;
+	return false;
 }
 
 static void probe_disk(struct probes *p)
@@ -119,7 +129,7 @@ static void probe_disk(struct probes *p)
 	struct evidence *v = &p->n->evidence;
 	uint64_t began_ms = clock_mono_ms(), took_ms;
 	char why[PROMISE_CAUSE_MAX + 1];
-	const char *deleted;
+	char deleted[PATH_MAX];
 	int unmade, fault;
 
 	evidence_begin(v, PROBE_DISK);
@@ -137,20 +147,20 @@ static void probe_disk(struct probes *p)
 		    "its disk takes %llu ms for a synced write, and a request "
 		    "has %d ms in all",
 		    (unsigned long long)took_ms, NODE_ANSWER_MS);
-	} else if ((deleted = deleted_file(p)) != NULL) {
+	} else if (has_deleted_file(p, deleted)) {
 		(void)text_fit(why, sizeof(why),
-		    "%s/%s is no longer on its disk, so it would not start "
-		    "again; "
-		    "unless that file is a key or node.yaml and you have a "
-		    "copy, replace the node",
-		    p->n->dir, deleted);
-		evidence_doubt(v, PROBE_DISK, why);
+		    "%s is no longer on its disk, so it would not start again",
+		    deleted);
+		evidence_doubt(v, PROBE_DISK, ALARM_files, why);
 	} else if (unmade != 0) {
 		/* The log's files are open, so certificates may be issued. */
 		(void)text_fit(why, sizeof(why),
 		    "it cannot create a file on the disk with %s: %s",
 		    p->n->dir, strerror(unmade));
-		evidence_doubt(v, PROBE_DISK, why);
+		evidence_doubt(v, PROBE_DISK,
+		    unmade == EMFILE || unmade == ENFILE ? ALARM_limits
+							 : ALARM_disk,
+		    why);
 	} else {
 		evidence_good(v, PROBE_DISK);
 	}
@@ -214,6 +224,7 @@ static void probe_port(struct probes *p, enum probe which, uint16_t port)
 	struct evidence *v = &p->n->evidence;
 	bool issues = which == PROBE_PORT, starved, kept_out;
 	char why[PROMISE_CAUSE_MAX + 1];
+	enum alarm_kind layer;
 	struct err e = {0};
 	enum code rc;
 
@@ -230,16 +241,15 @@ static void probe_port(struct probes *p, enum probe which, uint16_t port)
 	    starved    ? STARVED
 	    : kept_out ? "; check the firewall of its machine"
 		       : "");
+	layer = rc == E_EXHAUSTED ? ALARM_limits
+		: starved         ? ALARM_cpu
+				  : ALARM_network;
 	if (rc == E_OK || (issues && kept_out && serves_others(p)))
 		evidence_good(v, which);
 	else if (kept_out || !issues)
-		evidence_doubt(v, which, why);
+		evidence_doubt(v, which, layer, why);
 	else
-		evidence_bad(v, which,
-		    rc == E_EXHAUSTED ? ALARM_limits
-		    : starved         ? ALARM_cpu
-				      : ALARM_network,
-		    false, "%s", why);
+		evidence_bad(v, which, layer, false, "%s", why);
 }
 
 static void probe_paths(struct probes *p, const struct errands *to)

@@ -114,6 +114,10 @@ check "east warns of the lines that it has dropped" status_of east 'any(.warning
 
 # ---- A node that runs on deleted files ----
 
+mv west.seal moved.seal
+check "east reports that west's seal key is gone" wait_for 30 is_degraded east 'west.seal is no longer on its disk'
+mv moved.seal west.seal
+check "east is healthy once it is back" wait_for 30 is_healthy east
 rm west/node/raft/data.mdb
 check "east reports it before a restart loses west" wait_for 30 is_degraded east 'raft/data.mdb is no longer on its disk'
 finish

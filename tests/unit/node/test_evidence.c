@@ -75,9 +75,9 @@ TEST(a_fault_that_hits_every_second_attempt_is_seen)
 TEST(a_doubt_that_lasts_is_unknown_and_has_its_cause)
 {
 	evidence_good(&v, PROBE_DISK);
-	evidence_doubt(&v, PROBE_DISK, "no inode");
+	evidence_doubt(&v, PROBE_DISK, ALARM_network, "no inode");
 	assert_int_equal(after(PROBE_PATIENCE_MS).kept, KEPT_YES);
-	evidence_doubt(&v, PROBE_DISK, "no inode");
+	evidence_doubt(&v, PROBE_DISK, ALARM_network, "no inode");
 	assert_int_equal(after(0).kept, KEPT_UNKNOWN);
 	assert_string_equal(after(0).cause, "no inode");
 }
