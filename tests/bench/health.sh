@@ -31,6 +31,7 @@ idle_turns() { # [folder of the programs]
 # Both clusters run at the same time.  The second starts later, so that it finds other addresses free.
 figure_idle() {
 	local release
+	# shellcheck disable=SC2153 # release.sh sets it
 	release=$("$ROOT/tests/releases/build.sh" "$RELEASE") || exit 1
 	paste <(idle_turns) <(sleep 3 && idle_turns "$release/build/bin") |
 		jq -Rc 'split("\t") | map(tonumber) | {cpu_us_a_second: .[0], release_cpu_us_a_second: .[1],

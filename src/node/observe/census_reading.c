@@ -103,9 +103,11 @@ static enum code note_journaled(struct pass *p, struct span raw, struct err *e)
 	struct ca_entry *entry = malloc(sizeof(*entry));
 	struct wire_memory *mem = NULL;
 	struct issued_status status;
-	enum code rc = entry != NULL ? wire_entry_decode(raw, entry, &mem, e)
-				     : err_nomem(e);
+	enum code rc;
 
+	if (entry == NULL)
+		return err_nomem(e);
+	rc = wire_entry_decode(raw, entry, &mem, e);
 	if (rc == E_OK && entry->kind == CA_ISSUE &&
 	    (rc = search_status(p->walk.ca, p->walk.view, &entry->u.issue,
 		 p->query.now_s, &status, e)) == E_OK)
