@@ -61,7 +61,7 @@ static void count_kept(struct objects *o, struct place *p, enum kind kind)
 		incumbent_has(i, buf_span(&p->roots));
 }
 
-static const char *roots_in(const json_t *object, enum kind kind)
+const char *objects_content(const json_t *object, enum kind kind)
 {
 	const char *key = object_kinds[kind].key;
 
@@ -133,7 +133,7 @@ static void set_owner(struct objects *o, struct place *p, enum kind kind,
     const json_t *object, const char *by)
 {
 	struct copy *c = &p->copies[kind];
-	const char *roots = roots_in(object, kind);
+	const char *roots = objects_content(object, kind);
 	bool was_ours = incumbent_was_ours(object);
 
 	if (!object_kinds[kind].is_istio_s ||

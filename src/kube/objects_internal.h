@@ -106,6 +106,8 @@ struct place *objects_place(const struct objects *o, const char *name);
 /* Another program has overwritten that object. */
 void objects_contested(struct objects *o, const struct place *p, struct copy *c,
     enum kind kind, const char *by);
+/* Its PEM; NULL: it has none. */
+const char *objects_content(const json_t *object, enum kind kind);
 /* For the annotations.  The second returns out. */
 uint64_t objects_sum(struct span pem);
 const char *objects_sum_text(char out[SUM_ROOM], uint64_t sum);

@@ -104,12 +104,10 @@ static void put_failed(struct objects *o, struct place *p, enum kind kind,
 static bool was_altered(const struct put *put, const json_t *stored)
 {
 	const char *kind = json_string_value(json_object_get(stored, "kind"));
-	const char *content;
+	const char *content = objects_content(stored, put->kind);
 
-	if (put->kind >= MAPS || kind == NULL || strcmp(kind, "ConfigMap") != 0)
+	if (kind == NULL || strcmp(kind, "PartialObjectMetadata") == 0)
 		return false;
-	content = json_string_value(json_object_get(
-	    json_object_get(stored, "data"), object_kinds[put->kind].key));
 	return content == NULL || objects_sum(span_str(content)) != put->sum;
 }
 
@@ -134,7 +132,7 @@ static void on_put(void *arg, const struct api_answer *a)
 	if (c != NULL && version == NULL) {
 		put_failed(o, p, put->kind, a);
 	} else if (c != NULL && was_altered(put, now)) {
-		c->written[0] = '\0';
+		snprintf(c->written, sizeof(c->written), "%s", version);
 		put_failed(o, p, put->kind, &altered);
 	} else if (c != NULL) {
 		if (put->kind < MAPS)

@@ -693,6 +693,10 @@ static void choose(const struct verdict *v)
 		judge_away(v);
 	else if (f->idle.n > 0 && f->worst.effect != EFFECT_REJECTS)
 		judge_idle(v);
+	/* The next step of an alarm may be a restart. */
+	else if (f->unknown.alarm == alarm_advice(ALARM_files) &&
+		 f->worst.effect != EFFECT_REJECTS)
+		judge_unknown(v);
 	else if (has_failed_layer(f))
 		judge_layer(v);
 	else if (f->held > 0 && f->worst.effect < EFFECT_WITHHOLDS)

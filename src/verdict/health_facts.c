@@ -161,7 +161,10 @@ static void read_member_promises(
 			if (!says(m, "self") &&
 			    alarm_outranks(one.alarm, other->alarm))
 				*other = one;
-		} else if (says(m, "reachable") && f->unknown.node == 0) {
+		} else if (says(m, "reachable") &&
+			   (f->unknown.node == 0 ||
+			       (one.alarm != NULL && alarm_outranks(one.alarm,
+							 f->unknown.alarm)))) {
 			f->unknown = one;
 		}
 	}

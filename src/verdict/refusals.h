@@ -16,7 +16,8 @@ struct mesh_cert {
 	const char *issuer;  /* the key ID, in hexadecimal */
 	uint64_t issued_ms, until_s;
 	bool revoked;
-	bool by_token; /* otherwise it renews another certificate */
+	/* Its node accepted a token, by rules that a quorum had confirmed. */
+	bool by_token;
 };
 
 /* All that the functions below need of that status, which may be NULL.  Equal

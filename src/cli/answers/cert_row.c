@@ -115,7 +115,7 @@ struct mesh_cert cert_row_in_mesh(const struct cert_row *c)
 	    .issued_ms = time_read(span_str(issued), &ms) ? ms : 0,
 	    .until_s = cert_row_end_s(c),
 	    .revoked = c->is_revoked,
-	    .by_token = strcmp(c->via, "cert") != 0};
+	    .by_token = strcmp(c->via, "cert") != 0 && c->offline[0] == '\0'};
 }
 
 bool cert_row_is_valid(const struct cert_row *c)

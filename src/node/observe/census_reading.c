@@ -55,7 +55,7 @@ static enum code note(struct pass *p, const struct ca_issue *i,
 	    .issued_ms = i->offline_ms != 0 ? i->offline_ms : logged_ms,
 	    .until_s = i->not_after_s,
 	    .revoked = revoked,
-	    .by_token = i->via != CA_VIA_CERT};
+	    .by_token = i->via != CA_VIA_CERT && i->offline_ms == 0};
 	bool refused;
 	enum code rc;
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -113,12 +114,15 @@ static bool needed_path(const struct node *n, size_t i, char out[PATH_MAX])
 /* Only a file that was there counts, because not every node has all. */
 static bool has_deleted_file(struct probes *p, char path[PATH_MAX])
 {
+	struct stat st;
+
 	for (size_t i = 0; i <= NEEDED; i++) {
 		if (!needed_path(p->n, i, path))
 			continue;
-		if (!fs_is_absent(path))
+		if (stat(path, &st) == 0)
 			p->files_seen |= 1U << i;
-		else if ((p->files_seen & 1U << i) != 0)
+		else if ((errno == ENOENT || errno == ENOTDIR) &&
+			 (p->files_seen & 1U << i) != 0)
 			return true;
 	}
 	return false;
@@ -127,9 +131,11 @@ static bool has_deleted_file(struct probes *p, char path[PATH_MAX])
 static void probe_disk(struct probes *p)
 {
 	struct evidence *v = &p->n->evidence;
+	char why[PROMISE_CAUSE_MAX + 1], deleted[PATH_MAX];
+	/* Before the attempt: the seal key is on other storage, which may hang
+	 * without harm to clients. */
+	bool lacks_file = has_deleted_file(p, deleted);
 	uint64_t began_ms = clock_mono_ms(), took_ms;
-	char why[PROMISE_CAUSE_MAX + 1];
-	char deleted[PATH_MAX];
 	int unmade, fault;
 
 	evidence_begin(v, PROBE_DISK);
@@ -147,7 +153,7 @@ static void probe_disk(struct probes *p)
 		    "its disk takes %llu ms for a synced write, and a request "
 		    "has %d ms in all",
 		    (unsigned long long)took_ms, NODE_ANSWER_MS);
-	} else if (has_deleted_file(p, deleted)) {
+	} else if (lacks_file) {
 		(void)text_fit(why, sizeof(why),
 		    "%s is no longer on its disk, so it would not start again",
 		    deleted);

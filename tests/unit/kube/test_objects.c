@@ -800,6 +800,18 @@ TEST(an_offline_node_yields_to_another_node_but_restores_what_is_deleted)
 	assert_int_equal(fake_asked_n("/shop/" CRLS), 1);
 }
 
+TEST(an_offline_node_repeats_a_write_that_admission_has_changed)
+{
+	one_at_11();
+	want_at("CRL 2\n", 20, true);
+	fake_answer(CRLS, 200, STORED("12", ""));
+	assert_true(
+	    fake_tell(WATCH_CRLS, CHANGED(SIGNED_AT("shop", "20", "12"))));
+	later(1000);
+	assert_false(objects_have_crls(o));
+	assert_int_equal(fake_asked_n("/shop/" CRLS), 1);
+}
+
 TEST(a_write_that_is_lost_is_an_alarm)
 {
 	listed(LIST_OF(NAMESPACE("shop"), "10"));
