@@ -8,7 +8,6 @@
 #include "node/issuance/publish.h"
 #include "node/raft/reads.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -194,10 +193,10 @@ static enum code read_state(
 	return rc;
 }
 
-static void set_why(struct publisher *p, const char *why)
+static void set_why(struct publisher *p, const char *why, const char *advice)
 {
 	pthread_mutex_lock(&p->lock);
-	text_fit(p->why, sizeof(p->why), "%s", why);
+	text_fit(p->why, sizeof(p->why), "%s%s", why, advice);
 	pthread_mutex_unlock(&p->lock);
 }
 
@@ -257,11 +256,12 @@ static void publish(struct publisher *p)
 		atomic_store(&p->done, at.age.index);
 		atomic_store(&p->refreshed, refreshes);
 		p->until_s = at.until_s;
-		set_why(p, "");
+		set_why(p, "", "");
 	} else {
 		p->retry_ms = clock_mono_ms() + RETRY_MS;
 		atomic_store(&p->again, true);
-		set_why(p, e.text);
+		/* Landlock grants access to a directory, and not to its name. */
+		set_why(p, e.text, rc == E_DENIED && p->n->confined ? "; if that directory was replaced, restart the node" : "");
 		log_event(EV_publish_failed, "dir=%s code=%s why=\"%s\"",
 		    p->dir, code_name(rc), e.text);
 	}
@@ -545,11 +545,7 @@ bool publish_failing(struct node *n, char *why, size_t size)
 		return false;
 	pthread_mutex_lock(&p->lock);
 	failing = p->why[0] != '\0';
-	/* Landlock grants access to a directory, and not to its name. */
-	text_fit(why, size, "publish.dir is not up to date: %s%s", p->why,
-	    n->confined && strstr(p->why, strerror(EACCES)) != NULL
-		? "; if that directory was replaced, restart the node"
-		: "");
+	text_fit(why, size, "publish.dir is not up to date: %s", p->why);
 	pthread_mutex_unlock(&p->lock);
 	return failing || (n->kube != NULL && kube_alarm(n->kube, why, size));
 }
