@@ -178,7 +178,7 @@ func withPortClosed(port int) func(*world, *node) func() {
 }
 
 func (n *node) kubectl(input []byte, words ...string) ([]byte, error) {
-	c := exec.Command("kubectl", append([]string{"--context", n.name, "--request-timeout=3s"}, words...)...)
+	c := exec.Command("kubectl", append([]string{"--context", n.name}, words...)...)
 	c.Stdin = bytes.NewReader(input)
 	return c.Output()
 }
@@ -198,7 +198,7 @@ func withAPIServerFrozen(_ *world, at *node) func() {
 
 // refillsCRLs deletes a ConfigMap, which its node must write again.
 func (n *node) refillsCRLs() error {
-	if _, err := n.kubectl(nil, "delete", "configmap", "istio-ca-crl", "--ignore-not-found"); err != nil {
+	if _, err := n.kubectl(nil, "delete", "configmap", "istio-ca-crl", "--ignore-not-found", "--request-timeout=3s"); err != nil {
 		return fmt.Errorf("the API server of %s: %w", n.name, err)
 	}
 	return within(3*time.Second, func() error {
