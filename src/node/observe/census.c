@@ -205,8 +205,9 @@ void census_add(void *ctx, json_t *status, unsigned wait_ms)
 {
 	const struct node *n = ctx;
 	json_auto_t *refusals = refusals_of(status), *found = NULL;
-	uint64_t applied =
-	    (uint64_t)json_integer_value(json_object_get(status, "applied"));
+	/* The member `applied` also counts Raft's empty entries. */
+	uint64_t applied = (uint64_t)json_integer_value(
+	    json_object_get(json_object_get(status, "head"), "index"));
 	struct err why = {0};
 
 	if (refusals != NULL)

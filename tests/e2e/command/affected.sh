@@ -113,9 +113,10 @@ must "a flood" quorate-load --server "${ADDR[east]}:8443" --root admin/root.pem 
 	--token "$(token east shop flood --aud other)"
 check "a dry run does not take its list of pods for complete" json_of .partial root rotate --dry-run
 expect 0 "and says what to do instead" 'Restart every pod that is older' q root rotate --dry-run
-expect 0 "status says what it has not read" 'ALARM .*not known which pods .* only the newest 20000' q status
+check "status has the pods from its node, which reads all" wait_for 30 json_of '[.cut_off.pods[]?.pod] == ["cart-1"]' status
 must "another namespace is dropped" q cluster set east --namespaces shop,bank
-expect 0 "and that it may have missed a workload" 'ALARM .*not known which workloads .* only the newest 20000' q status
+check "and that no workload of that namespace is left without renewals" wait_for 30 json_of \
+	'.cut_off != null and all(.unrenewed[].workloads[]; startswith("shop/") | not)' status
 expect 0 "an issuer's cost is still counted" '^At least [0-9]+ valid certificates would stop working: shop/flood' q issuer revoke east --dry-run
 expect 4 "and a typo still finds its workload" 'Did you mean shop/flood' q revoke shop/flodo
 finish

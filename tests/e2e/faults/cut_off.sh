@@ -14,6 +14,7 @@ of_node() { # node filter
 agrees() { # node state [pattern of the summary]
 	local said
 	said=$(q status --server "$(at "$1")" -o json | holds .health.summary) &&
+		echo "the command: $said; the node: $(of_node "$1" .health.summary)" &&
 		[[ $said =~ is\ $2:.*${3-} ]] && [ "$(of_node "$1" .health.summary)" = "$said" ] &&
 		[ "$(metric "$1" healthy)" = "$([ "$2" = healthy ] && echo 1 || echo 0)" ]
 }
@@ -58,6 +59,7 @@ for n in east west; do
 	check "$n, its metric and the command name the workload" wait_for 30 agrees "$n" degraded 'pods of shop/till got'
 done
 check "the node lists the pod" of_node west '[.cut_off.pods[].pod] == ["till-b"] and .cut_off.more_pods == 0'
+must "west leads, so that its stop leaves an empty entry last in the log" wait_for 20 q member transfer 2
 must "west stops" node_stop west
 node_start west
 must "west is back" node_wait west
