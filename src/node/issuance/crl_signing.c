@@ -7,6 +7,7 @@
 #include "node/core/self.h"
 #include "node/issuance/crl_signing.h"
 #include "node/issuance/publish.h"
+#include "node/raft/ordered.h"
 #include "node/raft/proposals.h"
 
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "ca/apply/descent.h"
 #include "ca/apply/shared.h"
 
 #define YOUNG_REFRESH_S 60
@@ -74,6 +76,28 @@ static bool may_be_behind(
 	return false;
 }
 
+static bool wants_statements(const struct ca_view *v, const struct ca_admin *c,
+    const struct order_query *q)
+{
+	struct ca_select ended;
+
+	(void)q;
+	return c->kind == CA_ADMIN_REVOKE || c->kind == CA_ADMIN_LIFT_BLOCK ||
+	       (v->level >= CA_LEVEL_1_4 && descent_select(&ended, v, c, 1));
+}
+
+/* With a new CRL, its node states that its journal hides nothing from what was
+ * ordered until then. */
+static bool owes_statement(const struct node *n, const struct ca_crl *c)
+{
+	uint64_t upto = windows_complete_upto(n, c);
+	const struct order_query q = {
+	    .after = upto > c->frozen_index ? upto : c->frozen_index,
+	    .matches = wants_statements};
+
+	return ordered_any(n, &q);
+}
+
 static bool due(struct node *n, const struct ca_issuer *is,
     const struct ca_crl *c, uint64_t now_ms)
 {
@@ -88,9 +112,7 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
 		       crl_signer_heard(n, is);
-	/* Its node then states, for all to see, that it hides nothing. */
-	if (windows_complete_upto(n, c) < n->crls.revoked &&
-	    c->frozen_index < n->crls.revoked)
+	if (owes_statement(n, c))
 		return now_ms >= ca_crl_next_ms(c);
 	return now_ms >= next_refresh_ms(&n->view->policy, is, c);
 }

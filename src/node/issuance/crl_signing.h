@@ -16,8 +16,6 @@ struct crls {
 		uint8_t issuer[CA_KEY_ID_LEN];
 		uint64_t number, at_ms;
 	} proposed[NODE_CRL_PROPOSED];
-	/* Index of the last revocation or lift that this process applied. */
-	uint64_t revoked;
 };
 
 /* Is a node with that issuer's key in reach, and able to apply the log? */

@@ -1,13 +1,13 @@
 #include "node/observe/suspended_report.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
 #include "ca/apply/descent.h"
 #include "ca/model/scopes.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
+#include "node/raft/ordered.h"
 
 void suspended_report(struct node *n, struct front_status *out)
 {
@@ -38,50 +38,21 @@ static bool ends_another(
 	return false;
 }
 
-/* What cannot be read may be a revocation. */
-static bool may_revoke(
-    const struct ca_view *v, const struct ca_trust_entry *t, uint64_t node)
+static bool revokes(const struct ca_view *v, const struct ca_admin *c,
+    const struct order_query *q)
 {
-	struct ca_entry *en = malloc(sizeof(*en));
-	struct wire_memory *mem = NULL;
-	bool may =
-	    en == NULL || wire_entry_decode(t->raw, en, &mem, NULL) != E_OK;
-
-	for (size_t i = 0;
-	     !may && en->kind == CA_ADMIN && i < en->u.admin.commands_n; i++)
-		may =
-		    (en->u.admin.commands[i].kind == CA_ADMIN_REVOKE &&
-			!scope_is_kind(en->u.admin.commands[i].u.revoke.by)) ||
-		    ends_another(v, &en->u.admin.commands[i], node);
-	wire_free(mem);
-	free(en);
-	return may;
+	return (c->kind == CA_ADMIN_REVOKE && !scope_is_kind(c->u.revoke.by)) ||
+	       ends_another(v, c, q->node);
 }
 
 /* Among the entries after that index, and from that time on. */
 static bool revokes_nothing(
     const struct node *n, uint64_t index, uint64_t since_ms, uint64_t node)
 {
-	struct ca_trust_entry t = {.index = index};
-	uint64_t revoked;
-	enum code rc;
+	const struct order_query q = {index, since_ms, revokes, node};
 
-	if (index == UINT64_MAX)
-		return true;
-	if (offline_revocations(n) > 0)
-		return false;
-	do
-		rc = ca_act_next(n->ca, t.index, &t, &revoked, NULL);
-	while (rc == E_OK &&
-	       (t.time_ms < since_ms || !may_revoke(n->view, &t, node)));
-	if (rc != E_NOTFOUND)
-		return false;
-	t.index = index;
-	do
-		rc = ca_trust_next(n->ca, t.index, &t, NULL);
-	while (rc == E_OK &&
-	       (t.time_ms < since_ms || !may_revoke(n->view, &t, node)));
-	return rc == E_NOTFOUND;
+	return index == UINT64_MAX ||
+	       (offline_revocations(n) == 0 && !ordered_any(n, &q));
 }
 
 /* No CRL of an heir speaks for the journal that was lost.  A revocation from

@@ -19,7 +19,6 @@
 #include "base/log_event.h"
 #include "base/metrics.h"
 #include "base/shown.h"
-#include "ca/apply/descent.h"
 #include "front/public/published.h"
 
 /* ---- The view ---- */
@@ -35,19 +34,6 @@ static void take_view(struct node *n, struct ca_view *v)
 	n->shared.view = ca_view_ref(v);
 	pthread_mutex_unlock(&n->shared.lock);
 	ca_view_unref(old);
-}
-
-/* Must each node confirm, with a CRL, that its journal hides nothing from it?
- */
-static bool wants_statements(
-    const struct ca_view *v, const struct ca_envelope *env)
-{
-	struct ca_select ended;
-
-	return env->commands[0].kind == CA_ADMIN_REVOKE ||
-	       env->commands[0].kind == CA_ADMIN_LIFT_BLOCK ||
-	       (v->level >= CA_LEVEL_1_4 &&
-		   descent_select(&ended, v, env->commands, env->commands_n));
 }
 
 /* A node that could not apply the next record shall not get to vote. */
@@ -232,9 +218,6 @@ static enum code applied(struct node *n, struct span raw,
 		return rc;
 	if (entry->kind == CA_FREEZE_CRL && r->outcome == CA_OK)
 		crl_frozen(n, &entry->u.freeze_crl);
-	if (entry->kind == CA_ADMIN && r->outcome == CA_OK &&
-	    wants_statements(n->view, &entry->u.admin))
-		n->crls.revoked = ca_applied(n->ca);
 	if (r->view_changed)
 		n->next.duty_ms = 0; /* a revocation wants its CRL at once */
 	survivor_applied(n, entry, r);
