@@ -11,11 +11,15 @@ PATIENCE=$((60 + RECORDS / 5000)) # seconds: to start, or to receive it all
 COMPACT=$((RECORDS / 50 + 1000))
 world_new
 
-got() { # entries: north has so many of them
+got() { # entries: north has so many of them, or else may receive some more
 	local have
 	have=$(curl -s --noproxy '*' "http://${ADDR[north]}:9090/readyz" |
 		sed -n 's/.*is receiving a snapshot: it has \([0-9]*\) of .*/\1/p')
-	[ "${have:-0}" -ge "$1" ]
+	[ "${have:-0}" -ge "$1" ] || { touch "$T/ration" && false; }
+}
+north_asks() {
+	local TIED=("${TIED[@]}" env "LD_PRELOAD=$B/tests/ration.so" "RATION_FILE=$T/ration")
+	node_ask north --set raft.compact_after="$COMPACT"
 }
 goes_on() { # number of the stream, entries that it found
 	grep -oE 'snapshot_arrives .* have=[0-9]+' "$T/log/north" |
@@ -68,25 +72,24 @@ for n in east west south; do watch_memory "$n" & done
 
 # ---- One more, and what comes between ----
 
-must "north asks" node_ask north --set raft.compact_after="$COMPACT"
+must "a dam holds back the snapshot, which would pass within a second" preload_make ration
+truncate -s $((RECORDS * 20)) "$T/ration" # a twentieth of it
+must "north asks" north_asks
 elections=$(sum elections_total east west south)
 must "and is approved" node_approve north
 watch_memory north &
 begun=$(now_ms)
 must "it gets a quarter of the records" wait_for "$PATIENCE" got $((RECORDS / 4))
-kill -STOP "${PID[north]}" # so that the rest is still to come
 alike "and nobody asks for another leader meanwhile" "$elections" \
 	"$(sum elections_total east west south)"
 expect 0 "leadership goes to west" 'Node 2 is the leader' q member transfer 2
-kill -CONT "${PID[north]}"
-check "what came stays" wait_for 20 goes_on 2 $((RECORDS / 4))
 must "it gets half of them" wait_for "$PATIENCE" got $((RECORDS / 2))
-kill -STOP "${PID[north]}"
+check "what came stays" goes_on 2 $((RECORDS / 4))
 node_kill west
 must "the sender is killed, and east or south leads" \
 	wait_for 20 led_by east 'east|south'
 elections=$(sum elections_total east south)
-kill -CONT "${PID[north]}"
+rm "$T/ration"
 check "what came stays" wait_for 20 goes_on 3 $((RECORDS / 2))
 must "north is ready" node_wait north "$PATIENCE"
 alike "and nobody asks for another leader meanwhile" "$elections" \
