@@ -114,9 +114,9 @@ must "a flood" quorate-load --server "${ADDR[east]}:8443" --root admin/root.pem 
 check "a dry run does not take its list of pods for complete" json_of .partial root rotate --dry-run
 expect 0 "and says what to do instead" 'Restart every pod that is older' q root rotate --dry-run
 check "status has the pods from its node, which reads all" wait_for 30 json_of '[.cut_off.pods[]?.pod] == ["cart-1"]' status
-must "another namespace is dropped" q cluster set east --namespaces shop,bank
-check "and that no workload of that namespace is left without renewals" wait_for 30 json_of \
-	'.cut_off != null and all(.unrenewed[].workloads[]; startswith("shop/") | not)' status
+must "the flood's namespace is dropped" q cluster set east --namespaces bank
+check "and the workloads from before the flood that cannot renew" wait_for 30 json_of \
+	'any(.unrenewed[].workloads[]; . == "shop/cart")' status
 expect 0 "an issuer's cost is still counted" '^At least [0-9]+ valid certificates would stop working: shop/flood' q issuer revoke east --dry-run
 expect 4 "and a typo still finds its workload" 'Did you mean shop/flood' q revoke shop/flodo
 finish

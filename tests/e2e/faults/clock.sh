@@ -37,6 +37,10 @@ for n in "${nodes[@]}"; do
 		request "$T/$n" "$tok" --server "$(at "$n")"
 done
 
+skew command 7200
+SKEW_FILE=$T/skew-command LD_PRELOAD=$B/tests/skew.so expect 0 "status compares the nodes' time with its own" \
+	'clock of node [123] is 7[12].. s behind this machine' q status
+
 # A second off is nothing to speak of.
 skew east 1
 check "a second ahead, it issues" request "$T/c" "$tok" --server "$(at east)"
