@@ -573,7 +573,8 @@ static enum code lane_open(struct lane *lane, struct err *e)
 	return E_OK;
 }
 
-/* Every aio is at rest before anything it uses goes. */
+/* A timeout may still be on its way to the dialer or the stream after its aio
+ * has stopped.  Only freeing the aio waits for that. */
 static void lane_close(struct lane *lane)
 {
 	struct mesh *m = lane->link->mesh;
@@ -587,6 +588,9 @@ static void lane_close(struct lane *lane)
 	for (size_t i = 0; i < n; i++)
 		if (all[i] != NULL)
 			nng_aio_stop(all[i]);
+	for (size_t i = 0; i < n; i++)
+		if (all[i] != NULL)
+			nng_aio_free(all[i]);
 	if (lane->stream != NULL) {
 		nng_stream_close(lane->stream);
 		nng_stream_free(lane->stream);
@@ -594,9 +598,6 @@ static void lane_close(struct lane *lane)
 	route_free(&lane->route);
 	dialer_free(lane->dialer);
 	dialer_free(lane->abandoned);
-	for (size_t i = 0; i < n; i++)
-		if (all[i] != NULL)
-			nng_aio_free(all[i]);
 	free(lane->current.p);
 	queue_clear(lane);
 }
