@@ -192,3 +192,16 @@ enum code renewals_add_rows(
 	}
 	return E_OK;
 }
+
+size_t renewals_refused(const json_t *rows)
+{
+	const json_t *row;
+	size_t i, n = 0;
+
+	json_array_foreach(rows, i, row)
+	{
+		if (!span_eq_str(json_text(row, "cause"), "tokens"))
+			n += json_array_size(json_object_get(row, "workloads"));
+	}
+	return n;
+}

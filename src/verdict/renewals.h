@@ -26,5 +26,8 @@ bool renewals_lack_narrowed(const struct renewals *r, const char *cluster);
  * Errors: E_NOMEM. */
 enum code renewals_add_rows(
     const struct renewals *r, json_t *rows, struct err *e) MUST_CHECK;
+/* How many workloads of such rows are refused for certain.  A row about tokens
+ * may only mean that the certificate that disproves it was not read. */
+size_t renewals_refused(const json_t *rows);
 
 #endif

@@ -14,6 +14,7 @@
 #include "cli/term/terminal.h"
 #include "cli/term/wait.h"
 #include "verdict/health.h"
+#include "verdict/renewals.h"
 #include "json/json.h"
 
 #define CLOCKS_APART_S 300
@@ -68,8 +69,14 @@ static size_t more_pods(const json_t *cut_off)
 	    json_object_get(cut_off, "more_pods"));
 }
 
-/* The node has read all certificates, and lists only some pods.  The command
- * lists all that it finds, but reads only the newest certificates. */
+static json_int_t workloads(const json_t *cut_off)
+{
+	return json_integer_value(json_object_get(cut_off, "workloads"));
+}
+
+/* The node has read all certificates, but perhaps some seconds ago, and lists
+ * only some pods.  The command lists all that it finds, but reads only the
+ * newest certificates. */
 static void add_cut_off(
     struct session *s, json_t *o, const struct node_status *st)
 {
@@ -79,7 +86,8 @@ static void add_cut_off(
 	enum code rc = stranded_cut_off(s, st, &own, &partial, &why);
 
 	(void)json_object_del(o, "cut_off_why");
-	if (!json_is_object(nodes) || (rc == E_OK && !partial)) {
+	if (!json_is_object(nodes) || 
+(rc == E_OK && (!partial || workloads(own) > workloads(nodes)))) {
 		json_set(o, "cut_off", rc == E_OK ? own : json_null());
 		if (rc != E_OK)
 			add_unknown(o,
@@ -108,7 +116,8 @@ static void add_unrenewed(
 	bool partial;
 	enum code rc = unrenewed_add(s, st, own, &partial, &why);
 
-	if (node_knows && (rc != E_OK || partial))
+	if (node_knows && (rc != E_OK || partial) &&
+	    renewals_refused(own) <= renewals_refused(json_object_get(o, "unrenewed")))
 		return;
 	json_set(o, "unrenewed", json_incref(own));
 	if (rc != E_OK)
