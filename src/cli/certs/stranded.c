@@ -19,6 +19,7 @@ struct reading {
 	json_t *refusals;
 	struct cut_off *pods;
 	bool partial; /* some certificates were not read */
+	bool rough;   /* and those may replace some that it found */
 };
 
 static void reading_free(struct reading *q)
@@ -109,7 +110,8 @@ static enum code read_workloads(
 	size_t n = json_array_size(uris);
 	bool partial = false;
 
-	q->partial |= n > WORKLOADS_READ_MAX;
+	q->rough = n > WORKLOADS_READ_MAX;
+	q->partial |= q->rough;
 	for (size_t i = 0; rc == E_OK && i < n && i < WORKLOADS_READ_MAX; i++) {
 		rc = cutoff_each_of(s,
 		    json_string_value(json_array_get(uris, i)), note_page, q,
@@ -200,14 +202,16 @@ enum code stranded_find(struct session *s, const struct node_status *status,
 }
 
 enum code stranded_cut_off(struct session *s, const struct node_status *status,
-    json_t **out, bool *partial, struct err *e)
+    json_t **out, enum stranded_count *count, struct err *e)
 {
 	CLEANUP(reading_free) struct reading q = {.status = status};
 	json_t *rows;
 	enum code rc = list(s, &q, &rows, e);
 
 	*out = NULL;
-	*partial = q.partial;
+	*count = q.rough     ? STRANDED_ROUGHLY
+		 : q.partial ? STRANDED_AT_LEAST
+			     : STRANDED_EXACTLY;
 	if (rc != E_OK || (rc = check_enough(&q, rows, e)) != E_OK)
 		return rc;
 	*out = cut_off_json(q.pods, SIZE_MAX);

@@ -25,10 +25,14 @@ struct stranded_pod stranded_pod_at(const json_t *rows, size_t i);
 enum code stranded_find(struct session *s, const struct node_status *status,
     json_t **out, struct err *e) MUST_CHECK;
 
-/* The same as the member `cut_off` of a status, which is the caller's.
- * *partial: it could not read all. */
+/* The same as the member `cut_off` of a status, which is the caller's. */
+enum stranded_count {
+	STRANDED_EXACTLY,
+	STRANDED_AT_LEAST, /* it could not read all certificates */
+	STRANDED_ROUGHLY,  /* nor all renewals of the pods that it lists */
+};
 enum code stranded_cut_off(struct session *s, const struct node_status *status,
-    json_t **out, bool *partial, struct err *e) MUST_CHECK;
+    json_t **out, enum stranded_count *count, struct err *e) MUST_CHECK;
 
 /* The same for a change that is only planned, after which peers would refuse
  * the certificates that pass the test.  *partial: it could not read all. */

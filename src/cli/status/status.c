@@ -82,12 +82,14 @@ static void add_cut_off(
 {
 	json_t *nodes = json_object_get(o, "cut_off"), *own, *pods;
 	struct err why = {0};
-	bool partial;
-	enum code rc = stranded_cut_off(s, st, &own, &partial, &why);
+	enum stranded_count count;
+	enum code rc = stranded_cut_off(s, st, &own, &count, &why);
+	bool knows_better = count == STRANDED_EXACTLY ||
+	    (count == STRANDED_AT_LEAST && workloads(own) > workloads(nodes));
 
 	(void)json_object_del(o, "cut_off_why");
 	if (!json_is_object(nodes) || 
-(rc == E_OK && (!partial || workloads(own) > workloads(nodes)))) {
+(rc == E_OK && knows_better)) {
 		json_set(o, "cut_off", rc == E_OK ? own : json_null());
 		if (rc != E_OK)
 			add_unknown(o,
