@@ -142,6 +142,18 @@ static bool is_silent(const json_t *status, const json_t *m)
 }
 
 /* *other: the gravest that another node explains by an alarm. */
+/* Deleted files come first, because other advice may be to restart the node. */
+static void note_unknown(struct health_facts *f, struct health_promise one)
+{
+	const struct alarm_advice *files = alarm_advice(ALARM_files);
+
+	if (f->unknown.alarm == files)
+		return;
+	if (f->unknown.node == 0 || one.alarm == files ||
+	    (one.alarm != NULL && alarm_outranks(one.alarm, f->unknown.alarm)))
+		f->unknown = one;
+}
+
 static void read_member_promises(
     struct health_facts *f, const json_t *m, struct health_promise *other)
 {
@@ -161,11 +173,8 @@ static void read_member_promises(
 			if (!says(m, "self") &&
 			    alarm_outranks(one.alarm, other->alarm))
 				*other = one;
-		} else if (says(m, "reachable") &&
-			   (f->unknown.node == 0 ||
-			       (one.alarm != NULL && alarm_outranks(one.alarm,
-							 f->unknown.alarm)))) {
-			f->unknown = one;
+		} else if (says(m, "reachable")) {
+			note_unknown(f, one);
 		}
 	}
 }
@@ -201,12 +210,13 @@ static bool read_promises(struct health_facts *f, const json_t *status)
 			continue;
 		read_member_promises(f, m, &other);
 		if (is_silent(status, m))
-			f->unknown = (struct health_promise){
-			    (unsigned long long)number(m, "id"),
-			    text(m, "cluster"),
-			    "it did not answer this command, and its release "
-			    "tells the other nodes nothing",
-			    PROMISE_KINDS, NULL};
+			note_unknown(f, (struct health_promise){
+					    (unsigned long long)number(m, "id"),
+					    text(m, "cluster"),
+					    "it did not answer this command, "
+					    "and its release "
+					    "tells the other nodes nothing",
+					    PROMISE_KINDS, NULL});
 		if (!says(m, "self") && !says(m, "witness") &&
 		    (is_silent(status, m) ||
 			(proxies != NULL && !has(proxies, "kept", "yes"))))

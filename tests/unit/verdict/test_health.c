@@ -52,6 +52,9 @@ static const struct {
     {PROMISED("'recovery':{'kept':'unknown','reason':'files','cause':'"
 	      "c'}") ",'alarms':['a'],'advice':[" ALARM("publishing") "]",
 	"degraded", "works: c", "Do not restart"},
+    {PROMISED("'issuance':{'kept':'unknown','reason':'disk','cause':'d'},"
+	      "'recovery':{'kept':'unknown','reason':'files','cause':'c'}"),
+	"degraded", "works: c", "Do not restart"},
     {"'cut_off':null,'cut_off_why':'it reads'", "degraded",
 	"does not know whether any pods are cut off: it reads", "Wait"},
     {PROMISED("'proxies':{'kept':'no','reason':'permissions','cause':'c'}"),
