@@ -112,11 +112,12 @@ static bool needed_path(const struct node *n, size_t i, char out[PATH_MAX])
 }
 
 /* Only a file that was there counts, because not every node has all. */
-static bool has_deleted_file(struct probes *p, char path[PATH_MAX])
+static bool has_deleted_file(
+    struct probes *p, size_t first, size_t last, char path[PATH_MAX])
 {
 	struct stat st;
 
-	for (size_t i = 0; i <= NEEDED; i++) {
+	for (size_t i = first; i <= last; i++) {
 		if (!needed_path(p->n, i, path))
 			continue;
 		if (stat(path, &st) == 0)
@@ -134,11 +135,12 @@ static void probe_disk(struct probes *p)
 	char why[PROMISE_CAUSE_MAX + 1], deleted[PATH_MAX];
 	/* Before the attempt: the seal key is on other storage, which may hang
 	 * without harm to clients. */
-	bool lacks_file = has_deleted_file(p, deleted);
+	bool lacks_file = has_deleted_file(p, NEEDED, NEEDED, deleted);
 	uint64_t began_ms = clock_mono_ms(), took_ms;
 	int unmade, fault;
 
 	evidence_begin(v, PROBE_DISK);
+	lacks_file = lacks_file || has_deleted_file(p, 0, NEEDED - 1, deleted);
 	unmade = renew_file(p);
 	fault = unmade == EROFS || unmade == EIO ? unmade
 		: p->file >= 0                   ? write_block(p->file)
