@@ -137,10 +137,11 @@ static void print_json(const struct books *b, const struct options *o)
 	       ",\"unreachable\":%" PRIu64 ",\"wrong\":%" PRIu64
 	       ",\"given_up\":%" PRIu64 ",\"p50_us\":%u,\"p99_us\":%u,"
 	       "\"max_us\":%u,\"gap_us\":%" PRIu64 ",\"gap_at_us\":%" PRIu64
-	       ",\"cpu_us\":%.0f,\"per_second\":[",
+	       ",\"dials\":%" PRIu64 ",\"late_us\":%" PRIu64
+",\"cpu_us\":%.0f,\"per_second\":[",
 	    b->unknown, b->refused, b->unreachable, b->wrong, b->given_up,
 	    latency_at(b, 0.5), latency_at(b, 0.99), latency_at(b, 1),
-	    b->gap_us, b->gap_at_us, own_cpu_us());
+	    b->gap_us, b->gap_at_us, b->dials, b->late_us, own_cpu_us());
 	for (uint64_t i = 0;
 	     i <= (b->end_us - b->begin_us) / 1000000 && i < SECONDS_MAX; i++)
 		printf("%s%u", i == 0 ? "" : ",", b->per_second[i]);

@@ -50,6 +50,13 @@ static int on_data(nghttp2_session *h2, uint8_t flags, int32_t stream,
 	return 0;
 }
 
+static void come_up(struct conn *c)
+{
+	event_del(c->timer);
+	c->up = true;
+	drive_ready(c);
+}
+
 static int on_frame(nghttp2_session *h2, const nghttp2_frame *f, void *user)
 {
 	struct conn *c = user;
@@ -57,6 +64,8 @@ static int on_frame(nghttp2_session *h2, const nghttp2_frame *f, void *user)
 	(void)h2;
 	if (f->hd.type == NGHTTP2_GOAWAY)
 		c->leaving = c->failed = true;
+	if (f->hd.type == NGHTTP2_SETTINGS && !c->up)
+		come_up(c);
 	return 0;
 }
 
@@ -219,9 +228,9 @@ static void become_open(struct conn *c)
 		c->broken = true;
 		return;
 	}
-	event_del(c->timer);
 	c->state = CONN_OPEN;
-	drive_ready(c);
+	if (!c->load->o.agents) /* grpc-go waits for the server's SETTINGS */
+		come_up(c);
 }
 
 static void shake(struct conn *c)
@@ -342,13 +351,14 @@ void conn_open(struct conn *c)
 {
 	c->broken = c->failed = c->leaving = false;
 	c->state = CONN_DIALLING;
+	c->load->books.dials++;
 	if (!dial(c) || !prepare_tls(c) || !watch(c))
 		conn_close(c);
 }
 
 void conn_close(struct conn *c)
 {
-	bool was_open = c->state == CONN_OPEN;
+	bool was_open = c->up;
 
 	event_del(c->timer);
 	if (c->readable != NULL)
@@ -369,6 +379,7 @@ void conn_close(struct conn *c)
 	buf_clear(&c->out);
 	c->out_at = 0;
 	c->flying = 0;
+	c->up = false;
 	c->state = CONN_CLOSED;
 	drive_closed(c, was_open);
 }

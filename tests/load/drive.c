@@ -13,11 +13,10 @@
 /* Istio's clients (pkg/security/retry.go), on grpc-go's connections. */
 #define AGENT_ATTEMPTS 5
 #define AGENT_RETRY_MS 100 /* doubled each time */
-#define AGENT_ROUND_MS 500 /* pkg/backoff: the first pause */
-#define AGENT_REDIAL_MS 1000
-/* At once in the middle of connecting: one program stands for thousands of
- * machines, and each of those would answer a server at once. */
-#define AGENTS_DIALLING 128
+#define AGENT_ROUND_MS 500 /* pkg/backoff: half as long again each time */
+#define AGENT_ROUND_MAX_MS 60000
+#define AGENT_REDIAL_MS 1000 /* grpc-go: 1.6 times as long each time */
+#define AGENT_REDIAL_MAX_MS 120000
 
 static void arm(struct event *timer, uint64_t ms)
 {
@@ -54,7 +53,7 @@ static void begin(struct call *call)
 
 	call->open = true;
 	call->attempts = 0;
-	call->begun_us = l->o.agents ? l->books.begin_us : clock_mono_us();
+	call->begun_us = clock_mono_us();
 	call->csr = &l->csrs[n % l->o.csrs];
 	call->token = l->o.tokens[n % l->o.tokens_n];
 	l->open_calls++;
@@ -93,7 +92,7 @@ static void want(struct call *call)
 	call->state = CALL_READY;
 	if (c->down) {
 		failed(call, true);
-	} else if (c->state == CONN_OPEN && !c->leaving && !c->broken) {
+	} else if (c->up && !c->leaving && !c->broken) {
 		if (!conn_submit(c, call))
 			c->leaving = c->failed = true;
 	} else if (c->state == CONN_CLOSED &&
@@ -137,10 +136,22 @@ static bool is_passing(int status)
 
 static uint64_t istio_pause_ms(uint64_t attempts)
 {
-	uint64_t in_round = attempts % AGENT_ATTEMPTS;
+	uint64_t in_round = attempts % AGENT_ATTEMPTS, ms = AGENT_ROUND_MS;
 
-	return in_round == 0 ? about(AGENT_ROUND_MS, 50)
-			     : about(AGENT_RETRY_MS << (in_round - 1), 10);
+	if (in_round != 0)
+		return about(AGENT_RETRY_MS << (in_round - 1), 10);
+	for (uint64_t i = 1; i < attempts / AGENT_ATTEMPTS && ms < AGENT_ROUND_MAX_MS; i++)
+		ms += ms / 2;
+	return about(ms < AGENT_ROUND_MAX_MS ? ms : AGENT_ROUND_MAX_MS, 50);
+}
+
+/* After a round has failed, an agent makes a new channel, which dials at once. */
+static void renew(struct conn *c)
+{
+	c->down = false;
+	c->redial_ms = AGENT_REDIAL_MS;
+	c->renewed = c->state != CONN_CLOSED;
+	arm(c->timer, 0);
 }
 
 static void failed(struct call *call, bool passing)
@@ -153,29 +164,17 @@ static void failed(struct call *call, bool passing)
 
 	if (last || !passing || l->stopping)
 		give_up(call);
+	else if (l->o.agents && call->attempts % AGENT_ATTEMPTS == 0)
+		renew(call->conn);
 	want_after(call, l->o.istio_retries ? istio_pause_ms(call->attempts)
 					    : failure_ms(l));
 }
 
 /* ---- What conn.c tells ---- */
 
-static void next_agent(struct load *l)
-{
-	if (l->agents < l->conns_n)
-		want(&l->conns[l->agents++].calls[0]);
-}
-
-static void agent_met(struct conn *c)
-{
-	if (!c->met)
-		next_agent(c->load);
-	c->met = true;
-}
-
 void drive_ready(struct conn *c)
 {
-	if (c->load->o.agents)
-		agent_met(c);
+	c->redial_ms = AGENT_REDIAL_MS;
 	c->down = false;
 	for (size_t i = 0; i < c->calls_n; i++)
 		if (c->calls[i].state == CALL_READY)
@@ -231,18 +230,28 @@ static bool is_wanted(const struct conn *c)
 }
 
 /* As grpc-go: what waits for a connection that fails has failed, and so has
- * what is asked until one is open; the next is dialled after a second. */
+ * what is asked until one is open.  One that was open is dialled again only for
+ * the next call. */
 static void agent_closed(struct conn *c, bool was_open)
 {
 	struct call *call = &c->calls[0];
 
-	agent_met(c);
+	if (c->renewed) {
+		c->renewed = false;
+		arm(c->timer, 0);
+		return;
+	}
 	c->down = !was_open;
+	c->load->books.unreachable += c->down;
 	c->load->books.unknown += call->state == CALL_FLYING;
+	if (c->down && call->open) {
+		arm(c->timer, about(c->redial_ms, 20));
+		c->redial_ms += c->redial_ms * 3 / 5;
+		if (c->redial_ms > AGENT_REDIAL_MAX_MS)
+			c->redial_ms = AGENT_REDIAL_MAX_MS;
+	}
 	if (call->state == CALL_FLYING || call->state == CALL_READY)
 		failed(call, true);
-	if (call->open)
-		arm(c->timer, was_open ? 0 : about(AGENT_REDIAL_MS, 20));
 }
 
 void drive_closed(struct conn *c, bool was_open)
@@ -250,12 +259,12 @@ void drive_closed(struct conn *c, bool was_open)
 	struct load *l = c->load;
 	bool on = !was_open || c->broken || c->failed;
 
-	if (!was_open)
-		l->books.unreachable++;
 	if (l->o.agents) {
 		agent_closed(c, was_open);
 		return;
 	}
+	if (!was_open)
+		l->books.unreachable++;
 	for (size_t i = 0; i < c->calls_n; i++)
 		if (c->calls[i].state == CALL_FLYING) {
 			on = true;
@@ -298,7 +307,10 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 
 	(void)fd;
 	(void)what;
-	for (size_t i = 0; i < l->conns_n; i++)
+	if (now - l->ticked_us > TICK_MS * 1000 + l->books.late_us)
+		l->books.late_us = now - l->ticked_us - TICK_MS * 1000;
+	l->ticked_us = now;
+	for (size_t i = 0; i < l->conns_n && !l->o.agents; i++)
 		if (l->conns[i].state == CONN_OPEN &&
 		    is_late(&l->conns[i], now))
 			conn_close(&l->conns[i]);
@@ -341,6 +353,7 @@ static bool make_conn(struct load *l, struct conn *c, size_t calls, size_t i)
 {
 	c->load = l;
 	c->fd = -1;
+	c->redial_ms = AGENT_REDIAL_MS;
 	c->server = i % l->o.servers_n;
 	c->timer = evtimer_new(l->base, on_conn_timer, c);
 	c->calls = calloc(calls, sizeof(*c->calls));
@@ -380,15 +393,14 @@ bool drive_prepare(struct load *l)
 
 void drive_start(struct load *l)
 {
-	l->books.begin_us = clock_mono_us();
+	l->books.begin_us = l->ticked_us = clock_mono_us();
 	arm(l->tick, TICK_MS);
 	event_add(l->interrupt, NULL);
 	event_add(l->terminate, NULL);
-	for (size_t i = 0; i < AGENTS_DIALLING && l->o.agents; i++)
-		next_agent(l);
-	for (size_t i = 0; i < l->conns_n && !l->o.agents; i++)
+	for (size_t i = 0; i < l->conns_n; i++)
 		for (size_t j = 0; j < l->conns[i].calls_n; j++)
-			want(&l->conns[i].calls[j]);
+			want_after(&l->conns[i].calls[j],
+			    l->o.rate > 0 ? i * 1000 / l->o.rate : 0);
 }
 
 static void free_conn(struct conn *c)

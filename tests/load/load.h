@@ -33,6 +33,7 @@ struct options {
 	uint64_t csrs, ttl_s;
 	uint64_t retry_ms; /* 0: a request is tried once */
 	uint64_t rounds;   /* of Istio's five attempts */
+	uint64_t rate;     /* new agents in a second; 0: all at once */
 	uint64_t pause_ms; /* between two requests of one stream */
 	uint64_t connect_ms, answer_ms;
 	uint32_t from; /* the first agent's IPv4 address, in host order */
@@ -72,6 +73,8 @@ struct books {
 	uint64_t errors[STATUSES + 1]; /* by status; the last: any other */
 	uint64_t unknown;              /* sent, and no answer came */
 	uint64_t refused;              /* sent, and surely not processed */
+	uint64_t dials;
+	uint64_t late_us; /* the longest that this program was behind */
 	uint64_t unreachable;          /* connections that did not come up */
 	uint64_t wrong;                /* OK, but not a chain for our key */
 	uint64_t given_up;             /* requests that ended without one */
@@ -125,7 +128,9 @@ struct conn {
 	bool failed;  /* the next server, after a pause */
 	bool broken;  /* failed, and close now */
 	bool down;    /* could not be opened, and is not open since */
-	bool met;     /* it was open, or failed to */
+	bool up;      /* calls may use it */
+	bool renewed; /* an agent closes it, to dial again at once */
+	uint64_t redial_ms; /* an agent's pause after the next failed dial */
 	size_t server;
 	int fd;
 	SSL *ssl;
@@ -145,7 +150,7 @@ struct load {
 	struct csr *csrs;
 	struct conn *conns;
 	size_t conns_n, open_calls; /* requests begun and not done */
-	size_t agents;              /* that have begun */
+	uint64_t ticked_us;
 	struct event *tick, *interrupt, *terminate;
 	bool stopping;
 	struct books books;

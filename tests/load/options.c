@@ -25,6 +25,8 @@ static const char help[] =
     "  --agents          each connection is a new agent of Istio: it asks\n"
     "                    once, tries again as that does, from an address of\n"
     "                    its own, and stays\n"
+    "  --rate N          so many agents arrive in a second, whether or not the\n"
+    "                    earlier ones are served (0: all at once)\n"
     "  --from ADDRESS    of the first agent (one on loopback)\n"
     "  --retry-ms N      try a request until it succeeds, the next server\n"
     "                    after N ms (0: try once)\n"
@@ -124,7 +126,6 @@ static void be_agents(struct options *o)
 	o->streams = 1;
 	o->count = o->connections;
 	o->connect_ms = 20000;
-	o->answer_ms = 3600000;
 }
 
 static bool check(struct options *o)
@@ -137,14 +138,14 @@ static bool check(struct options *o)
 		return complain("--root", "is needed");
 	if (o->tokens_n == 0)
 		return complain("--token", "is needed");
-	if ((o->seconds == 0) == (o->count == 0))
+	if (!o->agents && (o->seconds == 0) == (o->count == 0))
 		return complain("--seconds, --count", "one of the two");
 	if (o->seconds >= SECONDS_MAX)
 		return complain("--seconds", "less than a day");
-	if (o->connections == 0 || o->connections > 10000 || o->streams == 0 ||
+	if (o->connections == 0 || o->connections > 65000 || o->streams == 0 ||
 	    o->streams > 1000)
 		return complain("--connections, --streams",
-		    "at least 1, and at most 10000 and 1000");
+		    "at least 1, and at most 65000 and 1000");
 	if (o->csrs == 0)
 		o->csrs = o->connections < 64 ? o->connections : 64;
 	if (o->csrs > 100000)
@@ -173,7 +174,7 @@ static bool take_one(struct options *o, int c, const char *name)
 {
 	uint64_t *const numbers[] = {&o->connections, &o->streams, &o->seconds,
 	    &o->count, &o->retry_ms, &o->pause_ms, &o->connect_ms,
-	    &o->answer_ms, &o->csrs, &o->ttl_s, &o->rounds};
+	    &o->answer_ms, &o->csrs, &o->ttl_s, &o->rounds, &o->rate};
 
 	if (c >= NUMBERS)
 		return take_number(name, optarg, numbers[c - NUMBERS]);
@@ -207,7 +208,7 @@ bool options_take(struct options *o, int argc, char **argv)
 	    {"connect-ms", 1, 0, NUMBERS + 6}, {"answer-ms", 1, 0, NUMBERS + 7},
 	    {"csrs", 1, 0, NUMBERS + 8}, {"ttl", 1, 0, NUMBERS + 9},
 	    {"istio-retries", 0, 0, ISTIO_RETRIES}, {"from", 1, 0, FROM},
-	    {"rounds", 1, 0, NUMBERS + 10}, {0, 0, 0, 0}};
+	    {"rounds", 1, 0, NUMBERS + 10}, {"rate", 1, 0, NUMBERS + 11}, {0, 0, 0, 0}};
 	int c, row = 0;
 
 	*o = (struct options){.connections = 4,

@@ -1,0 +1,41 @@
+# shellcheck shell=bash
+# A CPU limit for a node, as a container has it.  Source it after lib.sh; it needs root.
+
+QUOTA_TOP=/sys/fs/cgroup
+[ -e $QUOTA_TOP/cgroup.controllers ] || QUOTA_TOP+=/cpu
+
+quota_group() { # name
+	echo "$QUOTA_TOP/${T##*/}-$1"
+}
+
+quota_set() { # name millicores|max
+	local group us=max
+	group=$(quota_group "$1")
+	[ "$2" = max ] || us=$(($2 * 100))
+	if [ -e "$group/cpu.max" ]; then
+		echo "$us 100000" >"$group/cpu.max"
+	else
+		echo "${us/max/-1}" >"$group/cpu.cfs_quota_us"
+	fi
+}
+
+# Puts running processes and their children under one limit, until the world ends.
+quota_apply() { # name millicores pid...
+	local group pid
+	group=$(quota_group "$1")
+	mkdir -p "$group" || return
+	trap 'quota_end; world_end' EXIT
+	for pid in "${@:3}" $(for pid in "${@:3}"; do pgrep -P "$pid"; done); do
+		echo "$pid" >"$group/cgroup.procs" || return
+	done
+	quota_set "$1" "$2"
+}
+
+quota_end() {
+	local group pid
+	for group in "$(quota_group '')"*; do
+		[ -d "$group" ] || continue
+		while read -r pid; do echo "$pid" >"$QUOTA_TOP/cgroup.procs"; done <"$group/cgroup.procs"
+		rmdir "$group"
+	done 2>/dev/null
+}
