@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cores.h"
 #include "base/crc32c.h"
 #include "base/thread.h"
 
@@ -234,7 +235,7 @@ bool verify_leaf(void *ctx, struct span raw, const struct ca_issue *i,
 enum code verify_start(struct node *n, struct err *e)
 {
 	struct verifier *v = calloc(1, sizeof(*v));
-	long cores = sysconf(_SC_NPROCESSORS_ONLN);
+	long cores = cores_usable();
 	enum code rc = E_OK;
 
 	if (v == NULL)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/cores.h"
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
@@ -62,7 +63,7 @@ static void *take_parts(void *arg)
 
 static void run_parts(struct checking *c)
 {
-	long cores = sysconf(_SC_NPROCESSORS_ONLN);
+	long cores = cores_usable();
 	pthread_t threads[THREADS_MAX];
 	struct err e = {0};
 	enum code rc;
