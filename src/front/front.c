@@ -5,15 +5,16 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/cores.h"
 #include "pki/pki.h"
 
 static unsigned thread_count(const struct front_config *c)
 {
-	long cores = sysconf(_SC_NPROCESSORS_ONLN);
+	long cores = cores_usable();
 	unsigned n = c->threads;
 
 	if (n == 0)
-		n = cores < 1 ? 1 : cores > 4 ? 4 : (unsigned)cores;
+		n = cores > 4 ? 4 : (unsigned)cores;
 	return n > FRONT_GRPC_THREADS_MAX ? FRONT_GRPC_THREADS_MAX : n;
 }
 
@@ -98,13 +99,25 @@ static void close_ports(struct front *f, unsigned drain_ms)
 
 /* ---- Start and stop ---- */
 
+static enum http_pace pace(void *ctx)
+{
+	static const enum http_pace as[] = {[FRONT_STILL] = HTTP_STILL,
+	    [FRONT_MOVING] = HTTP_MOVING,
+	    [FRONT_BUSY] = HTTP_BUSY};
+	const struct front_ops *ops = &((struct front *)ctx)->ops;
+
+	return ops->pace != NULL ? as[ops->pace(ops->ctx)] : HTTP_STILL;
+}
+
 enum code front_start(struct front **out, const struct front_config *c,
     const struct front_ops *ops, struct err *e)
 {
+	struct front *f = calloc(1, sizeof(*f));
 	const struct http_config http = {.listen = c->listen,
 	    .proxies = c->proxies,
-	    .proxies_n = c->proxies_n};
-	struct front *f = calloc(1, sizeof(*f));
+	    .proxies_n = c->proxies_n,
+	    .pace = pace,
+	    .pace_ctx = f};
 	enum code rc;
 
 	*out = NULL;
@@ -180,6 +193,21 @@ enum code front_probe(struct front *f, uint16_t port, unsigned ms, struct err *e
 	pthread_mutex_unlock(&f->open_lock);
 	return open ? http_probe(f->http, port, alpn, ms, e)
 		    : E_NOTFOUND;
+}
+
+struct front_queue front_queue(struct front *f, uint16_t port)
+{
+	bool is_grpc = port == f->config.grpc_port;
+	struct http_queue q = {0};
+
+	if (is_grpc || port == f->config.https_port)
+		q = http_queue(f->http, is_grpc ? &grpc_tls : &http_tls);
+	/* The kernel gives each thread an equal part of the connections. */
+	return (struct front_queue){.is_long = q.until_ms != 0,
+	    .since_ms = q.since_ms,
+	    .lasted_ms = q.until_ms - q.since_ms,
+	    .per_s = (uint64_t)q.per_s * (is_grpc ? f->config.threads : 1),
+	    .taken = q.taken};
 }
 
 void front_drain(struct front *f, unsigned drain_ms)

@@ -287,6 +287,8 @@ struct front_question {
 
 struct ocsp_answer;
 struct search_index;
+enum front_pace { FRONT_STILL, FRONT_MOVING, FRONT_BUSY }; /* as http_pace */
+
 struct front_ops {
 	void *ctx;
 	struct search_index *search_index; /* may be NULL */
@@ -420,6 +422,8 @@ struct front_ops {
 	/* This node has not received the log for a while, so front_trust is not
 	 * told of what others commit.  Any thread. */
 	bool (*stale)(void *ctx);
+	/* How certificates are getting on.  Any thread; may be NULL. */
+	enum front_pace (*pace)(void *ctx);
 	/* The edition of the token keys that an offline node has from its own
 	 * API server; 0: none.  Unless out is NULL, it gets them.  Any thread;
 	 * may be NULL. */
@@ -497,6 +501,14 @@ void front_stop(struct front *f, unsigned drain_ms);
 /* http_probe of the gRPC, HTTPS or HTTP port.  E_NOTFOUND: it is not open.  Any
  * thread. */
 enum code front_probe(struct front *f, uint16_t port, unsigned ms, struct err *e) MUST_CHECK;
+/* New connections that wait for the gRPC or HTTPS port.  Any thread. */
+struct front_queue {
+	bool is_long; /* it has lately taken some that had waited; then: */
+	uint64_t since_ms, lasted_ms;
+	uint64_t per_s; /* the most that came; 0: the wait was never too long */
+	uint64_t taken;
+};
+struct front_queue front_queue(struct front *f, uint16_t port);
 /* All that the verdict reads of GET /v1/status, but for what the deny rules and
  * the census add.  v may be NULL. */
 struct json_t *front_status_json(

@@ -343,6 +343,7 @@ void duties_run(struct node *n)
 	publish_keep(n, &st);
 	offline_prepare(n);
 	probes_run(n);
+	overload_watch(n);
 	if (own_promises_watch(n))
 		n->next.status_ms = n->next.alarms_ms = 0;
 	report_history(n, &st);

@@ -338,6 +338,7 @@ static enum code turn(struct node *n, struct err *e)
 	proposals_submit(n);
 	if ((rc = ready(n, e)) != E_OK || (rc = commit(n, e)) != E_OK)
 		return rc;
+	progress_look(n);
 	reads_settle(n);
 	outbox_run(n);
 	indexer_run(n);

@@ -41,6 +41,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/cores.h"
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
@@ -239,6 +240,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .ready = report_ready,
 	    .subscribed = publish_subscribed,
 	    .stale = is_stale,
+	    .pace = progress_pace,
 	    .unlogged_keys = token_keys_unlogged,
 	    .signed_head = heads_signed,
 	    .checkpoint = witnesses_checkpoint,
@@ -281,6 +283,7 @@ static enum code open_data(
 	if (rc == E_OK)
 		rc = outside_read(n, e);
 	process_metrics_open();
+	(void)cores_usable();
 	if (rc == E_OK)
 		rc = confine_node(n, e);
 	metric_set(M_confined, n->confined);

@@ -385,6 +385,7 @@ tests:
     input_series: [
       *east_up, *east_ready, *east_age, *west_up, *west_ready, *west_age, *south_up, *south_ready,
       *south_age,
+      {series: 'quorate_alarms{job="quorate", instance="east", alarm="overload"}', values: 0x15 1x14},
       {series: 'quorate_certificate_refusals_total{protocol="istio", cluster="east", reason="exhausted", job="quorate", instance="east"}', values: 0x4 10+10x25},
       {series: 'quorate_issuance_duration_seconds_bucket{protocol="istio", le="1", job="quorate", instance="east"}', values: 0x30},
       {series: 'quorate_issuance_duration_seconds_bucket{protocol="istio", le="2.5", job="quorate", instance="east"}', values: 0+60x30},
@@ -394,6 +395,7 @@ tests:
       - expr: *firing
         eval_time: 25m
         exp_samples:
+          - {labels: '{alertname="QuorateOverloaded", severity="warning", instance="east"}', value: 1}
           - {labels: '{alertname="QuorateIssuanceSlow", severity="warning", instance="east"}', value: 1}
           - {labels: '{alertname="QuorateResourcesExhausted", severity="warning", instance="east"}', value: 1}
 

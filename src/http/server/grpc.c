@@ -11,6 +11,7 @@
 #define PREFIX 5             /* compressed flag, length */
 #define DROP_MAX (32 * 1024) /* of a refused request's rest */
 #define ANSWER_MS 3000       /* the node's own bound is 2 s */
+#define ANSWER_TIMES 3       /* and 8 s while it answers others */
 #define STATUS_TEXT_MAX 1024
 #define CALL_COST 1024 /* what a stream takes beside the bytes kept of it */
 
@@ -277,6 +278,9 @@ static void on_guard(evutil_socket_t fd, short what, void *arg)
 		    call->stream, NGHTTP2_CANCEL);
 	else if (call->refuse_http != NULL) {
 		send_refusal(call);
+	} else if (call->ended && ++call->waits < ANSWER_TIMES &&
+	    http_pace(call->conn->link.port->server->http) != HTTP_STILL) {
+		grpc_guard(call, ANSWER_MS);
 	} else if (call->ended) {
 		metric_inc(M_issue_unknown);
 		grpc_goodbye(call); /* so that a retry can reach another node */

@@ -33,6 +33,7 @@ struct grpc_call {
 	struct buf body; /* prefix and message, as received */
 	bool ended;      /* the client has sent everything */
 	bool answered;
+	unsigned waits; /* times that the answer was overdue */
 	/* Refused before it has ended; literals. */
 	const char *refuse_http, *refuse_text;
 	int refuse_status;

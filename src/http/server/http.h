@@ -11,12 +11,20 @@
 /* What its threads share: TLS, who is connected, a worker for what takes long.
  */
 struct http;
+enum http_pace {
+	HTTP_STILL,  /* nothing that takes time has been answered lately */
+	HTTP_MOVING,
+	HTTP_BUSY,   /* it moves, and has all the work that it can take */
+};
 struct http_config {
 	const char *listen; /* an IP address */
 	/* Addresses and networks from which a PROXY header comes first, and
 	 * gives the client's address. */
 	char *const *proxies;
 	size_t proxies_n;
+	/* Of those who answer.  Any thread; may be NULL. */
+	enum http_pace (*pace)(void *ctx);
+	void *pace_ctx;
 };
 /* Nothing of c is borrowed. */
 enum code http_new(
@@ -55,6 +63,14 @@ enum code server_run(struct server *s, struct err *e) MUST_CHECK;
  * E_EXHAUSTED: the process has no descriptor or memory for it; E_DENIED: no TCP
  * connection came about; otherwise the handshake has failed. */
 enum code http_probe(struct http *h, uint16_t port, const char *alpn, unsigned ms, struct err *e) MUST_CHECK;
+/* The new connections that have lately had to wait for a TLS protocol's port;
+ * {0} if none has.  Any thread. */
+struct http_queue {
+	uint64_t since_ms, until_ms; /* monotonic */
+	unsigned per_s;              /* the most that came to one thread */
+	uint64_t taken;
+};
+struct http_queue http_queue(struct http *h, const struct protocol *p);
 /* No new connections; those that there are have drain_ms.  Any thread. */
 void server_drain(struct server *s, unsigned drain_ms);
 /* Joins the thread, which server_drain ends, and frees; NULL is fine. */

@@ -10,6 +10,7 @@
 #include <openssl/ssl.h>
 
 #include "base/network.h"
+#include "http/server/backlog.h"
 #include "http/server/grpc.h"
 #include "http/server/http.h"
 #include "http/server/lobby.h"
@@ -75,7 +76,16 @@ struct http {
 	pthread_mutex_t tls_lock;
 	SSL_CTX *tls[TLS_NONE]; /* by tls_kind; NULL until it is set */
 	struct worker *worker, *bulk;
+	enum http_pace (*pace)(void *ctx);
+	void *pace_ctx;
+	pthread_mutex_t queues_lock;
+	struct http_queue queues[TLS_NONE]; /* by tls_kind */
 };
+
+enum http_pace http_pace(const struct http *h);
+/* A port has taken a connection whose wait was long. */
+void http_note_wait(
+    struct http *h, enum tls_kind kind, const struct backlog_entry *one);
 
 /* Must a connection from there begin with a PROXY header? */
 bool http_is_proxy(const struct http *h, const struct sockaddr_storage *from);
@@ -97,6 +107,7 @@ struct protocol {
 	enum tls_kind tls;
 	bool proxied; /* a proxy may stand in front of this port */
 	bool shared;  /* several threads listen on it */
+	bool yields;  /* it takes few connections while the pace is HTTP_BUSY */
 	/* The connection stands.  After each of these it may be gone. */
 	void (*open)(struct link *l);
 	void (*readable)(struct link *l);
@@ -116,7 +127,9 @@ struct port {
 	const void *service; /* the protocol's */
 	struct evconnlistener *listener;
 	struct event *again; /* goes on accepting */
+	struct backlog *backlog; /* NULL without TLS */
 	unsigned accepted;
+	uint64_t accepted_ms;
 };
 
 struct server {

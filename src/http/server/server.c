@@ -18,6 +18,7 @@
 #include <event2/listener.h>
 #include <openssl/err.h>
 
+#include "base/clock.h"
 #include "base/limits.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
@@ -28,6 +29,9 @@
 /* Read ahead of the protocol: a head of HTTP/1.1 and a bit. */
 #define INPUT_MAX (LIMIT_HTTP_HEAD + 4096)
 #define ACCEPT_BURST 4 /* handshakes cost: those who are in go first */
+#define YIELD_MS 10
+/* Clients with open connections must not be able to keep new ones out. */
+#define YIELD_MAX_MS 250
 #define DRAIN_NOTICE_MS 200
 #define CREST_MIN 64 /* connections whose memory is worth giving back */
 
@@ -347,6 +351,13 @@ static void pause_accepting(struct port *port, unsigned ms)
 		evconnlistener_disable(port->listener);
 }
 
+static bool must_yield(const struct port *port)
+{
+	return port->protocol->yields &&
+	       http_pace(port->server->http) == HTTP_BUSY &&
+	       clock_mono_ms() - port->accepted_ms < YIELD_MAX_MS;
+}
+
 static void on_again(evutil_socket_t fd, short what, void *arg)
 {
 	struct port *port = arg;
@@ -355,17 +366,34 @@ static void on_again(evutil_socket_t fd, short what, void *arg)
 	(void)what;
 	if (evconnlistener_enable(port->listener) != 0)
 		pause_accepting(port, 100);
+	else if (must_yield(port))
+		pause_accepting(port, YIELD_MS);
+}
+
+static bool is_stale(struct port *port, int fd)
+{
+	struct backlog_entry one = {0};
+
+	if (port->backlog != NULL)
+		one = backlog_take(port->backlog, fd);
+	if (one.behind > 0)
+		http_note_wait(port->server->http, port->protocol->tls, &one);
+	if (one.is_stale)
+		metric_inc(M_connections_stale);
+	return one.is_stale;
 }
 
 static void on_accept(struct evconnlistener *listener, evutil_socket_t fd,
     struct sockaddr *from, int len, void *arg)
 {
 	struct port *port = arg;
-	struct link *l = link_new(port, fd, from, len);
+	struct link *l = is_stale(port, fd) ? NULL : link_new(port, fd, from, len);
 
 	(void)listener;
+	if (l != NULL)
+		port->accepted_ms = clock_mono_ms();
 	/* And those who were shown out for the last ones leave. */
-	if (++port->accepted % ACCEPT_BURST == 0)
+	if (++port->accepted % ACCEPT_BURST == 0 || must_yield(port))
 		pause_accepting(port, 0);
 	if (l == NULL) {
 		close(fd);
@@ -440,6 +468,9 @@ enum code server_listen(struct server *s, uint16_t port,
 	}
 	evconnlistener_set_error_cb(to->listener, on_accept_error);
 	s->ports_n++;
+	if (p->tls != TLS_NONE &&
+	    (to->backlog = backlog_new(s->loop.base, fd)) == NULL)
+		return err_nomem(e);
 	to->again = evtimer_new(s->loop.base, on_again, to);
 	return to->again != NULL ? E_OK : err_nomem(e);
 }
@@ -455,6 +486,8 @@ static void stop_listening(struct server *s)
 		struct port *port = &s->ports[i];
 
 		event_drop(&port->again);
+		backlog_free(port->backlog);
+		port->backlog = NULL;
 		if (port->listener != NULL)
 			evconnlistener_free(port->listener);
 		port->listener = NULL;

@@ -4,6 +4,7 @@
 
 #define NODE_PROPOSALS_MAX 4096 /* requests under way */
 #define NODE_ANSWER_MS 2000     /* without a quorum: UNAVAILABLE after this */
+#define NODE_ANSWER_MAX_MS 8000 /* with a quorum that is slow */
 #define NODE_RESEND_MS 500      /* a forwarded proposal that is not heard of */
 #define NODE_COMMIT_MS 100      /* state/ becomes durable */
 #define NODE_COMMIT_COUNT 256   /* entries */

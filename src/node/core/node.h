@@ -40,6 +40,7 @@
 #include "node/kube/token_keys.h"
 #include "node/node.h"
 #include "node/observe/outside.h"
+#include "node/observe/overload.h"
 #include "node/observe/recent_changes.h"
 #include "node/observe/unlisted.h"
 #include "node/offline/offline.h"
@@ -48,6 +49,7 @@
 #include "node/raft/key_copies.h"
 #include "node/raft/level.h"
 #include "node/raft/marks.h"
+#include "node/raft/progress.h"
 #include "node/raft/proposals.h"
 #include "node/raft/removed.h"
 #include "node/raft/windows.h"
@@ -116,6 +118,8 @@ struct node {
 	raft_term term;
 
 	struct proposals proposals;
+	struct progress progress;
+	struct overload overload;
 	struct pending_read *reads; /* reads.c */
 	uint64_t reads_spent_ms;    /* of its ration, up to then */
 

@@ -83,6 +83,8 @@ void own_promises_raise(
 	}
 	raise_failures(n, out, raise);
 	raise_twins(n, out, raise);
+	if (n->overload.cause[0] != '\0')
+		raise(out, alarm_advice(ALARM_overload), n->overload.cause);
 	if (n->offline.unprepared[0] != '\0')
 		raise(out, unprepared, n->offline.unprepared);
 	if (unstored == NULL)

@@ -252,7 +252,11 @@ static void probe_port(struct probes *p, enum probe which, uint16_t port)
 	layer = rc == E_EXHAUSTED ? ALARM_limits
 		: starved         ? ALARM_cpu
 				  : ALARM_network;
-	if (rc == E_OK || (issues && kept_out && serves_others(p)))
+	/* A port with a queue takes other clients first; overload.c reports it.
+	 */
+	if (rc == E_OK ||
+	    (rc != E_EXHAUSTED && front_queue(p->n->front, port).is_long) ||
+	    (issues && kept_out && serves_others(p)))
 		evidence_good(v, which);
 	else if (kept_out || !issues)
 		evidence_doubt(v, which, layer, why);

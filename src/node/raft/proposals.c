@@ -14,9 +14,9 @@
  * comes again, for its serial or nonce is used, and nobody waits for it any
  * more; one mark more does no harm.
  *
- * Two seconds after it came into the table a request is answered, whatever its
- * state: UNAVAILABLE, and whether it may still be logged.  So are all when the
- * node stops.  If the signer is gone, the process ends.
+ * A request that is overdue (progress.h) is answered, whatever its state:
+ * UNAVAILABLE, and whether it may still be logged.  So are all when the node
+ * stops.  If the signer is gone, the process ends.
  *
  * All of it is the loop's.  Other threads come in by the inbox, and whoever
  * waits is called back on the loop's thread; only "out of memory" is said at
@@ -26,6 +26,7 @@
 #include "node/core/own_clock.h"
 #include "node/core/self.h"
 #include "node/raft/deliver.h"
+#include "node/raft/proposal_table.h"
 #include "node/raft/proposals.h"
 #include "node/raft/reads.h"
 #include "node/raft/sign_queue.h"
@@ -44,93 +45,6 @@
 #define BATCH_BYTES (1U << 20)
 #define MARKS_AT_ONCE 30
 #define MARK_ASKED_MS 10000
-
-/* ---- The table ---- */
-
-static size_t bucket_of(const uint8_t hash[SHA256_LEN])
-{
-	return (size_t)(get_u64be(hash) % PROPOSAL_BUCKETS);
-}
-
-static enum code proposal_add(struct node *n, struct proposal *p, struct err *e)
-{
-	uint64_t slot = 0;
-
-	if (n->proposals.n == NODE_PROPOSALS_MAX)
-		return err_set(e, E_EXHAUSTED,
-		    "too many requests are in progress; retry later");
-	do {
-		p->id = ++n->proposals.last_id;
-		slot = p->id % NODE_PROPOSALS_MAX;
-	} while (n->proposals.slots[slot] != NULL);
-	n->proposals.slots[slot] = p;
-	p->prev = n->proposals.newest;
-	p->next = NULL;
-	if (n->proposals.newest != NULL)
-		n->proposals.newest->next = p;
-	else
-		n->proposals.oldest = p;
-	n->proposals.newest = p;
-	n->proposals.n++;
-	n->offline.under_way += p->offline;
-	p->deadline_ms = clock_mono_ms() + NODE_ANSWER_MS;
-	return E_OK;
-}
-
-static struct proposal *proposal_by_id(const struct node *n, uint64_t id)
-{
-	struct proposal *p = n->proposals.slots[id % NODE_PROPOSALS_MAX];
-
-	return p != NULL && p->id == id ? p : NULL;
-}
-
-static void set_state(
-    struct node *n, struct proposal *p, enum proposal_state to)
-{
-	n->proposals.to_sign_n -= p->state == PROPOSAL_TO_SIGN;
-	n->proposals.to_propose_n -= p->state == PROPOSAL_TO_PROPOSE;
-	n->proposals.journaled_n -= p->state == PROPOSAL_JOURNALED;
-	p->state = to;
-	n->proposals.journaled_n += to == PROPOSAL_JOURNALED;
-	n->proposals.to_sign_n += to == PROPOSAL_TO_SIGN;
-	n->proposals.to_propose_n += to == PROPOSAL_TO_PROPOSE;
-}
-
-/* A copy of it; NULL if memory is short. */
-static struct proposal *proposal_new(const struct proposal *like)
-{
-	struct proposal *p = malloc(sizeof(*p));
-
-	if (p != NULL)
-		*p = *like;
-	return p;
-}
-
-static void proposal_free(struct proposal *p)
-{
-	buf_free(&p->memory);
-	buf_free(&p->signature);
-	buf_free(&p->entry);
-	free(p);
-}
-
-static void proposal_remove(struct node *n, struct proposal *p)
-{
-	struct proposal **at;
-
-	set_state(n, p, PROPOSAL_NEW);
-	n->proposals.slots[p->id % NODE_PROPOSALS_MAX] = NULL;
-	*(p->prev != NULL ? &p->prev->next : &n->proposals.oldest) = p->next;
-	*(p->next != NULL ? &p->next->prev : &n->proposals.newest) = p->prev;
-	n->proposals.n--;
-	n->offline.under_way -= p->offline;
-	for (at = &n->proposals.buckets[bucket_of(p->hash)]; *at != NULL;
-	     at = &(*at)->chain)
-		if (*at == p) {
-			*at = p->chain;
-			break;
-		}
-}
 
 /* ---- Answers ---- */
 
@@ -176,23 +90,19 @@ static void refuse(struct proposal *p, enum code rc, const char *why)
 void proposals_applied(struct node *n, struct span raw,
     const struct ca_entry *entry, const struct ca_result *r)
 {
-	uint8_t hash[SHA256_LEN];
+	struct proposal *p = proposal_by_entry(n, raw);
 	struct err e = {0};
-	struct proposal *p;
 
-	if (n->proposals.n == 0)
-		return;
-	sha256_of(hash, raw);
-	p = n->proposals.buckets[bucket_of(hash)];
-	while (p != NULL && memcmp(p->hash, hash, sizeof(hash)) != 0)
-		p = p->chain;
 	if (p == NULL)
 		return;
+	if (p->turn > n->proposals.applied_turn)
+		n->proposals.applied_turn = p->turn;
+	n->proposals.heard_ms = clock_mono_ms();
 	if (p->was_proposed && p->state != PROPOSAL_LOGGED)
 		metric_observe_us(
 		    M_commit_duration, clock_mono_us() - p->first_proposed_us);
 	if (p->kind == PROPOSAL_MARK && r->code == E_OK) {
-		set_state(n, p, PROPOSAL_LOGGED); /* proposals_marked answers */
+		proposal_move(n, p, PROPOSAL_LOGGED); /* proposals_marked answers */
 		return;
 	}
 	proposal_remove(n, p);
@@ -211,6 +121,7 @@ void proposals_applied(struct node *n, struct span raw,
 	} else if (p->kind == PROPOSAL_ISSUE) {
 		enum code rc = r->code;
 
+		progress_finished(n);
 		if (rc == E_OK)
 			rc = deliver(n, p, &entry->u.issue, &e);
 		if (rc != E_OK)
@@ -280,17 +191,6 @@ static enum code may_propose(struct node *n, struct err *e)
 	return E_OK;
 }
 
-static void to_propose(struct node *n, struct proposal *p)
-{
-	struct proposal **bucket;
-
-	sha256_of(p->hash, buf_span(&p->entry));
-	bucket = &n->proposals.buckets[bucket_of(p->hash)];
-	p->chain = *bucket;
-	*bucket = p;
-	set_state(n, p, PROPOSAL_TO_PROPOSE);
-}
-
 /* What has an entry goes to raft next, if nothing stands against it. */
 static void enter(
     struct node *n, struct proposal *p, enum code rc, struct err *e)
@@ -298,7 +198,7 @@ static void enter(
 	if (rc == E_OK)
 		rc = proposal_add(n, p, e);
 	if (rc == E_OK)
-		to_propose(n, p);
+		proposal_queue(n, p);
 	else
 		refuse(p, rc, e->text);
 }
@@ -334,7 +234,7 @@ static bool ask_signer(struct node *n, struct proposal *p)
 
 		assert(sent != NULL);
 		sent->proposed_ms = now_ms; /* to the signer, for now */
-		set_state(n, sent, PROPOSAL_SIGNING);
+		proposal_move(n, sent, PROPOSAL_SIGNING);
 	}
 	if (rc != E_OK && rc != E_UNAVAILABLE)
 		fail(n, p, rc, e.text);
@@ -381,7 +281,7 @@ static void issue_run(struct node *n, struct task *t)
 	holders_fit(p->issue, n->view->level);
 	p->issue->salt = random_u64();
 	ca_serial(p->issue, p->issue->serial);
-	set_state(n, p, PROPOSAL_TO_SIGN);
+	proposal_move(n, p, PROPOSAL_TO_SIGN);
 }
 
 void proposals_issue(
@@ -580,7 +480,7 @@ enum code proposals_propose_for(struct node *n, struct buf *entry,
 	}
 	p->entry = *entry;
 	buf_init(entry);
-	to_propose(n, p);
+	proposal_queue(n, p);
 	return E_OK;
 }
 
@@ -604,7 +504,7 @@ static void on_signed(
 
 	sign_queue_note(clock_mono_ms() - p->proposed_ms);
 	if (rc == E_UNAVAILABLE && !hsm_check(n)) {
-		set_state(n, p, PROPOSAL_TO_SIGN);
+		proposal_move(n, p, PROPOSAL_TO_SIGN);
 		return;
 	}
 	/* What is wrong with this issuer, or this clock, since the request was
@@ -622,12 +522,12 @@ static void on_signed(
 		return;
 	}
 	if (p->offline) {
-		set_state(n, p, PROPOSAL_JOURNALED);
+		proposal_move(n, p, PROPOSAL_JOURNALED);
 		return;
 	}
 	if (is != NULL)
 		verify_own(n, buf_span(&p->entry), is);
-	to_propose(n, p);
+	proposal_queue(n, p);
 }
 
 static void answer_journaled(struct node *n)
@@ -649,6 +549,7 @@ static void answer_journaled(struct node *n)
 			answer(p, e.code, e.text);
 		else
 			metric_inc(M_issue_offline);
+		progress_finished(n);
 		proposal_free(p);
 	}
 }
@@ -675,7 +576,7 @@ enum code proposals_sign(struct node *n, struct err *e)
 		if (p->state != PROPOSAL_TO_SIGN)
 			continue;
 		/* Or, in a long queue, each is signed just too late. */
-		if (p->deadline_ms < clock_mono_ms() + NODE_ANSWER_MS / 2)
+		if (clock_mono_ms() - p->came_ms > NODE_ANSWER_MS / 2)
 			fail(n, p, E_UNAVAILABLE,
 			    n->hsm.why[0] != '\0'
 				? n->hsm.why
@@ -700,8 +601,9 @@ static bool submit_batch(struct node *n, struct proposal **batch, size_t count)
 	if (count == 0 || raft_propose(n->raft, spans, count) != RAFT_OK)
 		return false;
 	for (size_t i = 0; i < count; i++) {
-		set_state(n, batch[i], PROPOSAL_PROPOSED);
+		proposal_move(n, batch[i], PROPOSAL_PROPOSED);
 		batch[i]->proposed_ms = now_us / 1000;
+		batch[i]->turn = ++n->proposals.last_turn;
 		if (!batch[i]->was_proposed)
 			batch[i]->first_proposed_us = now_us;
 		batch[i]->was_proposed = true;
@@ -736,12 +638,17 @@ void proposals_resubmit(struct node *n)
 {
 	for (struct proposal *p = n->proposals.oldest; p != NULL; p = p->next)
 		if (p->state == PROPOSAL_PROPOSED && p->was_proposed)
-			set_state(n, p, PROPOSAL_TO_PROPOSE);
+			proposal_move(n, p, PROPOSAL_TO_PROPOSE);
 }
 
 static void expire(struct node *n, struct proposal *p)
 {
-	if (p->was_proposed)
+	if (p->was_proposed && p->state != PROPOSAL_LOGGED && progress_has_quorum(n))
+		fail(n, p, E_UNAVAILABLE,
+		    "the request was not logged in time, although there is a "
+		    "quorum; the outcome is unknown: it may still be logged, but "
+		    "its result will not be delivered");
+	else if (p->was_proposed)
 		fail(n, p, E_UNAVAILABLE,
 		    "no quorum confirmed the request within 2 s; the outcome "
 		    "is unknown: it may still be logged, but its result will "
@@ -768,20 +675,46 @@ void proposals_go_offline(struct node *n)
 	}
 }
 
+/* A leader logs what this node forwards in that order.  So an entry is lost if
+ * a later one has been applied.  If nothing is heard, only the last one is sent
+ * again, to find out: a slow leader would get slower with copies of all. */
+static void resend_lost(struct node *n)
+{
+	struct proposals *all = &n->proposals;
+	uint64_t now_ms = clock_mono_ms();
+	struct proposal *last = NULL;
+	bool overdue = false;
+
+	for (struct proposal *p = all->oldest; p != NULL; p = p->next) {
+		if (p->state != PROPOSAL_PROPOSED)
+			continue;
+		if (p->turn < all->applied_turn) {
+			proposal_move(n, p, PROPOSAL_TO_PROPOSE);
+			continue;
+		}
+		overdue |= now_ms - p->proposed_ms > NODE_RESEND_MS;
+		if (last == NULL || p->turn > last->turn)
+			last = p;
+	}
+	if (!overdue || now_ms - all->heard_ms <= NODE_RESEND_MS)
+		return;
+	all->heard_ms = now_ms;
+	(void)raft_propose(n->raft,
+	    &(struct raft_span){last->entry.p, last->entry.len}, 1);
+}
+
 void proposals_expire(struct node *n)
 {
-	uint64_t now = clock_mono_ms();
+	uint64_t now_ms = clock_mono_ms();
 
-	while (n->proposals.oldest != NULL &&
-	       n->proposals.oldest->deadline_ms <= now)
-		expire(n, n->proposals.oldest);
-	if (n->role == RAFT_LEADER)
-		return;
-	/* A forwarded proposal may be lost on its way. */
-	for (struct proposal *p = n->proposals.oldest; p != NULL; p = p->next)
-		if (p->state == PROPOSAL_PROPOSED && p->was_proposed &&
-		    now - p->proposed_ms > NODE_RESEND_MS)
-			set_state(n, p, PROPOSAL_TO_PROPOSE);
+	for (struct proposal *p = n->proposals.oldest, *next;
+	     p != NULL && now_ms - p->came_ms >= NODE_ANSWER_MS; p = next) {
+		next = p->next;
+		if (progress_is_overdue(n, p))
+			expire(n, p);
+	}
+	if (n->role != RAFT_LEADER && own_clock_check(n, NULL) == E_OK)
+		resend_lost(n);
 }
 
 void proposals_close(struct node *n)

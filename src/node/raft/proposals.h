@@ -33,7 +33,8 @@ struct proposal {
 	enum proposal_kind kind;
 	enum proposal_state state;
 	uint64_t id; /* low bits: its slot */
-	uint64_t deadline_ms, proposed_ms, first_proposed_us;
+	uint64_t came_ms, proposed_ms, first_proposed_us;
+	uint64_t turn;          /* in the order in which raft got them */
 	bool was_proposed;      /* it may be in the log, or still come */
 	bool was_applied;       /* it is */
 	struct ca_issue *issue; /* the asker's, until it is answered */
@@ -53,13 +54,14 @@ struct proposal {
 };
 
 #define PROPOSAL_BUCKETS 4096
-struct proposals { /* proposals.c alone writes here */
+struct proposals { /* only proposals.c and its table write here */
 	struct proposal *slots[NODE_PROPOSALS_MAX]; /* by id */
 	struct proposal *buckets[PROPOSAL_BUCKETS]; /* by hash, once known */
 	struct proposal *oldest, *newest;
-	size_t n, to_sign_n, to_propose_n, journaled_n;
-	uint64_t last_id;
-	uint64_t issued; /* certificates released */
+	size_t n, issues_n, to_sign_n, to_propose_n, journaled_n;
+	uint64_t last_id, last_turn;
+	uint64_t applied_turn, heard_ms; /* of the last one that was applied */
+	uint64_t issued;                 /* certificates released */
 	uint64_t signer_answers;
 	struct buf issuer_cert;   /* whose leaves were given out last */
 	struct pki_issuer issuer; /* what was read from it, and borrows */

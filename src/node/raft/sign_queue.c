@@ -54,12 +54,12 @@ static bool goes_with(const struct proposal *p, const struct proposal *first)
 size_t sign_queue_take(struct node *n, const struct proposal *first,
     uint64_t now_ms, struct signer_request out[CA_PROOF_LEAVES])
 {
-	uint64_t until_ms =
-	    first->deadline_ms - NODE_ANSWER_MS + SIGN_QUEUE_GATHER_MS;
+	uint64_t until_ms = first->came_ms + SIGN_QUEUE_GATHER_MS;
 	size_t most = can_batch(n, first) ? CA_PROOF_LEAVES : 1, count = 0;
 
 	n->next.sign_ms = 0;
-	if (n->hsm.why[0] != '\0' || is_full(n, first->issue))
+	if (n->hsm.why[0] != '\0' || is_full(n, first->issue) ||
+	    progress_log_is_full(n))
 		return 0;
 	if (most > 1 && now_ms < until_ms &&
 	    is_worth_gathering(&n->proposals)) {

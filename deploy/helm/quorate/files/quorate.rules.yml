@@ -240,6 +240,18 @@ groups:
             the next step.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#the-verdict
 
+      - alert: QuorateOverloaded
+        expr: >-
+          quorate_alarms{alarm="overload"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets more clients than it can serve"
+          description: >-
+            The node keeps issuing, but new pods wait. If it lacks CPU, "quorate status" and
+            quorate_cpu_needed_cores give the request that would have been enough.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/slow-requests.md#a-node-is-overloaded
+
       - alert: QuorateAlarm
         expr: >-
           quorate_alarms > 0

@@ -1,0 +1,81 @@
+#include "node/observe/overload.h"
+
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/metrics.h"
+#include "base/shown.h"
+#include "node/core/node.h"
+
+#define LASTS_MS 5000
+#define STEP_MILLICORES 50
+
+static uint64_t cpu_us_of(pid_t pid)
+{
+	struct timespec t = {0};
+	clockid_t clock;
+
+	if (clock_getcpuclockid(pid, &clock) == 0)
+		(void)clock_gettime(clock, &t);
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}
+
+static uint64_t cpu_us(const struct node *n)
+{
+	return cpu_us_of(0) + cpu_us_of(signer_pid(n->signer));
+}
+
+/* 0: CPU is not known to be what it lacks.  The CPU for each client includes
+ * the node's other work, which makes the result generous. */
+static uint64_t enough_millicores(const struct node *n,
+    const struct overload_port *p, const struct front_queue *q)
+{
+	uint64_t millicores;
+
+	if (p->busy_looks * 2 > p->looks || q->taken == p->taken)
+		return 0;
+	millicores =
+	    (cpu_us(n) - p->cpu_us) / (q->taken - p->taken) * q->per_s / 1000;
+	return (millicores / STEP_MILLICORES + 1) * STEP_MILLICORES;
+}
+
+/* False: that port keeps up. */
+static bool watch(struct node *n, struct overload_port *p, uint16_t port)
+{
+	struct front_queue q = front_queue(n->front, port);
+	char enough[80] = "";
+	uint64_t millicores;
+
+	if (!q.is_long)
+		return false;
+	if (p->since_ms != q.since_ms)
+		*p = (struct overload_port){.since_ms = q.since_ms,
+		    .cpu_us = cpu_us(n),
+		    .taken = q.taken};
+	p->looks++;
+	p->busy_looks += progress_pace(n) == FRONT_BUSY;
+	if (q.lasted_ms < LASTS_MS || q.per_s == 0)
+		return false;
+	if ((millicores = enough_millicores(n, p, &q)) != 0)
+		(void)text_fit(enough, sizeof(enough),
+		    ", and a CPU request of about %llum would have been enough",
+		    (unsigned long long)millicores);
+	(void)text_fit(n->overload.cause, sizeof(n->overload.cause),
+	    "it is overloaded, so new clients wait for port %u%s",
+	    (unsigned)port,
+	    millicores != 0 ? enough
+			    : " while others wait for its signer or the log");
+	metric_set(M_cpu_needed, millicores);
+	return true;
+}
+
+void overload_watch(struct node *n)
+{
+	const struct config *c = &n->datadir.config;
+
+	if (n->front == NULL || watch(n, &n->overload.grpc, c->port_grpc) ||
+	    watch(n, &n->overload.https, c->port_https))
+		return;
+	n->overload.cause[0] = '\0';
+	metric_set(M_cpu_needed, 0);
+}

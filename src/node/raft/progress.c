@@ -1,0 +1,80 @@
+#include "node/raft/progress.h"
+
+#include "base/clock.h"
+#include "node/core/node.h"
+
+#define WINDOW_MS 1000
+/* The node is busy with the work of one window, and signs no more with that of
+ * several.  The least amounts let it find out that it can do more. */
+#define BUSY_MIN 16
+#define FULL_MIN 128
+#define FULL_WINDOWS 3
+
+_Static_assert(NODE_ANSWER_MAX_MS < NODE_STAMP_OFF_MS,
+    "a leader takes an entry for as long as it may be proposed again");
+
+void progress_finished(struct node *n)
+{
+	uint64_t now_ms = clock_mono_ms();
+
+	rate_add(&n->progress.finished, WINDOW_MS, now_ms);
+	atomic_store(&n->progress.finished_ms, now_ms);
+}
+
+/* Without a recent answer nothing is known, and nobody is kept from an error
+ * that sends them to another node.  Distant peers need more under way. */
+static bool exceeds(
+    struct node *n, size_t count, size_t least, unsigned windows)
+{
+	uint64_t finished =
+	    rate_count(&n->progress.finished, WINDOW_MS, clock_mono_ms());
+
+	return count >= least && finished > 0 &&
+	       count >= finished * windows * n->tick_ms / n->configured_tick_ms;
+}
+
+void progress_look(struct node *n)
+{
+	struct progress *g = &n->progress;
+
+	if (store_applied(n->store) != g->applied) {
+		g->applied = store_applied(n->store);
+		g->applied_ms = clock_mono_ms();
+	}
+	atomic_store(&g->busy, exceeds(n, n->proposals.issues_n, BUSY_MIN, 1));
+}
+
+bool progress_has_quorum(const struct node *n)
+{
+	return clock_mono_ms() - n->progress.applied_ms < NODE_ANSWER_MS;
+}
+
+bool progress_is_overdue(const struct node *n, const struct proposal *p)
+{
+	uint64_t age_ms = clock_mono_ms() - p->came_ms;
+	bool has_client =
+	    p->kind == PROPOSAL_ISSUE || p->kind == PROPOSAL_ADMIN;
+
+	return age_ms >=
+	       (has_client && p->was_proposed && progress_has_quorum(n)
+		       ? NODE_ANSWER_MAX_MS
+		       : NODE_ANSWER_MS);
+}
+
+bool progress_log_is_full(struct node *n)
+{
+	const struct proposals *all = &n->proposals;
+
+	return exceeds(
+	    n, all->issues_n - all->to_sign_n, FULL_MIN, FULL_WINDOWS);
+}
+
+enum front_pace progress_pace(void *ctx)
+{
+	struct progress *g = &((struct node *)ctx)->progress;
+	uint64_t finished_ms = atomic_load(&g->finished_ms);
+
+	if (clock_mono_ms() - finished_ms >= NODE_ANSWER_MS)
+		return FRONT_STILL;
+	return atomic_load(&g->busy) ? FRONT_BUSY : FRONT_MOVING;
+}

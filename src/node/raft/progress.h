@@ -1,0 +1,34 @@
+/* progress.h -- How fast the node finishes certificates, and so how many it
+ * takes on and how long each may wait.  What it has taken on, it finishes while
+ * the log moves: to fail a request that is then logged would waste all of its
+ * work. Owned by the node loop. */
+#ifndef QUORATE_NODE_RAFT_PROGRESS_H
+#define QUORATE_NODE_RAFT_PROGRESS_H
+
+#include <stdatomic.h>
+
+#include "base/rate.h"
+#include "front/front.h"
+
+struct node;
+struct proposal;
+
+struct progress {
+	struct rate finished;
+	uint64_t applied, applied_ms; /* the log's last move */
+	atomic_uint_fast64_t finished_ms;
+	atomic_bool busy;
+};
+
+void progress_finished(struct node *n); /* a certificate */
+void progress_look(struct node *n);     /* once in each turn */
+
+/* Has the log moved within NODE_ANSWER_MS?  Then there was a quorum. */
+bool progress_has_quorum(const struct node *n);
+bool progress_is_overdue(const struct node *n, const struct proposal *p);
+/* Would a certificate that is signed now wait too long for the log? */
+bool progress_log_is_full(struct node *n);
+
+enum front_pace progress_pace(void *ctx); /* of front_ops */
+
+#endif
