@@ -1,5 +1,5 @@
 # `make bench`: figures, as JSON lines; FIGURES="issue_core size" picks some.
-FIGURES ?= issue_core issue_e2e issue_release first_certificate restart failover revoke_visible refused deny suspend restore verdict idle crl config_maps pods size \
+FIGURES ?= issue_core issue_e2e issue_release first_certificate restart failover revoke_visible refused deny suspend restore verdict idle overload crl config_maps pods size \
 	offline distance distance_merge import peers growth search profile auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
 # What each of them runs, and so what is built for it.
 BENCH_NODES = $(B)/bin/quorated $(B)/bin/quorate $(DEV_TOKEN) $(LOAD)
@@ -18,6 +18,7 @@ RUNS_refused = $(BENCH_NODES)
 RUNS_suspend = $(BENCH_NODES)
 RUNS_restore = $(BENCH_NODES) $(FILL)
 RUNS_verdict = $(BENCH_NODES)
+RUNS_overload = $(BENCH_NODES)
 RUNS_idle = $(BENCH_NODES)
 RUNS_deny = $(BENCH_NODES)
 RUNS_import = $(BENCH_NODES) $(B)/bin/quorate-inventory

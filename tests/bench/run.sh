@@ -682,6 +682,8 @@ figure_size() {
 . "$ROOT/tests/bench/restore.sh"
 # shellcheck source=tests/bench/health.sh
 . "$ROOT/tests/bench/health.sh"
+# shellcheck source=tests/bench/overload.sh
+. "$ROOT/tests/bench/overload.sh"
 # shellcheck source=tests/bench/import.sh
 . "$ROOT/tests/bench/import.sh"
 # shellcheck source=tests/bench/profile.sh
