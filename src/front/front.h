@@ -505,7 +505,7 @@ enum code front_probe(struct front *f, uint16_t port, unsigned ms, struct err *e
 struct front_queue {
 	bool is_long; /* it has lately taken some that had waited; then: */
 	uint64_t since_ms, lasted_ms;
-	uint64_t per_s; /* the most that came; 0: the wait was never too long */
+	uint64_t per_s; /* the most that came */
 	uint64_t taken;
 };
 struct front_queue front_queue(struct front *f, uint16_t port);

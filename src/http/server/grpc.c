@@ -11,7 +11,7 @@
 #define PREFIX 5             /* compressed flag, length */
 #define DROP_MAX (32 * 1024) /* of a refused request's rest */
 #define ANSWER_MS 3000       /* the node's own bound is 2 s */
-#define ANSWER_TIMES 3       /* and 8 s while it answers others */
+#define ANSWER_TIMES 3       /* and 8 s while its log moves */
 #define STATUS_TEXT_MAX 1024
 #define CALL_COST 1024 /* what a stream takes beside the bytes kept of it */
 

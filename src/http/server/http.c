@@ -7,6 +7,7 @@
 #include "base/log_event.h"
 #include "http/server/internal.h"
 
+#define BURST_MS 10000 /* clients that come at once are spread over so long */
 #define QUEUE_ENDS_MS 5000 /* without a long wait */
 
 SSL *http_ssl(struct http *h, enum tls_kind kind)
@@ -56,7 +57,7 @@ static struct http_queue *current_queue(struct http *h, enum tls_kind kind)
 void http_note_wait(
     struct http *h, enum tls_kind kind, const struct backlog_entry *one)
 {
-	unsigned per_s = one->behind * 1000 / one->wait_ms;
+	unsigned per_s = one->behind * 1000 / (one->wait_ms > BURST_MS ? one->wait_ms : BURST_MS);
 	struct http_queue *q;
 
 	pthread_mutex_lock(&h->queues_lock);
@@ -65,7 +66,8 @@ void http_note_wait(
 	if (q->since_ms == 0)
 		q->since_ms = q->until_ms;
 	q->taken += !one->is_stale;
-	if (per_s > q->per_s && one->wait_ms >= BACKLOG_WAIT_MS)
+	q->has_redials |= one->is_stale;
+	if (per_s > q->per_s && (!q->has_redials || q->per_s == 0))
 		q->per_s = per_s;
 	pthread_mutex_unlock(&h->queues_lock);
 }

@@ -12,7 +12,7 @@
  */
 struct http;
 enum http_pace {
-	HTTP_STILL,  /* nothing that takes time has been answered lately */
+	HTTP_STILL,  /* no work has been done lately */
 	HTTP_MOVING,
 	HTTP_BUSY,   /* it moves, and has all the work that it can take */
 };
@@ -69,6 +69,7 @@ struct http_queue {
 	uint64_t since_ms, until_ms; /* monotonic */
 	unsigned per_s;              /* the most that came to one thread */
 	uint64_t taken;
+	bool has_redials; /* which would count twice */
 };
 struct http_queue http_queue(struct http *h, const struct protocol *p);
 /* No new connections; those that there are have drain_ms.  Any thread. */

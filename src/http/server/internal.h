@@ -105,6 +105,7 @@ SSL *http_ssl(struct http *h, enum tls_kind kind);
 struct protocol {
 	size_t size; /* of its connections, each of which begins with a link */
 	enum tls_kind tls;
+	unsigned queued_s; /* with TLS: how long a connection may wait */
 	bool proxied; /* a proxy may stand in front of this port */
 	bool shared;  /* several threads listen on it */
 	bool yields;  /* it takes few connections while the pace is HTTP_BUSY */
@@ -127,9 +128,8 @@ struct port {
 	const void *service; /* the protocol's */
 	struct evconnlistener *listener;
 	struct event *again; /* goes on accepting */
-	struct backlog *backlog; /* NULL without TLS */
 	unsigned accepted;
-	uint64_t accepted_ms;
+	uint64_t known_ms; /* when a new client last authenticated */
 };
 
 struct server {

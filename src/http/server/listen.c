@@ -10,6 +10,9 @@
 
 #include "http/server/internal.h"
 
+/* New agents of a whole mesh wait here; for who finds no place the next chance
+ * is a second later, then three, seven and fifteen. */
+#define BACKLOG 4096
 #define RECEIVE_MAX (32 * 1024) /* that the kernel keeps; it doubles it */
 
 static int bound_socket(const struct addrinfo *a, bool share)
@@ -30,7 +33,7 @@ static int bound_socket(const struct addrinfo *a, bool share)
 	    (!share || setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on,
 			   sizeof(on)) == 0) &&
 	    bind(fd, a->ai_addr, a->ai_addrlen) == 0 &&
-	    listen(fd, BACKLOG_MAX) == 0)
+	    listen(fd, BACKLOG) == 0)
 		return fd;
 	saved = errno;
 	close(fd);

@@ -30,7 +30,8 @@
 #define INPUT_MAX (LIMIT_HTTP_HEAD + 4096)
 #define ACCEPT_BURST 4 /* handshakes cost: those who are in go first */
 #define YIELD_MS 10
-/* Clients with open connections must not be able to keep new ones out. */
+/* A busy port rests so long after a new client has authenticated.  So neither
+ * open connections nor silent ones can keep new clients out. */
 #define YIELD_MAX_MS 250
 #define DRAIN_NOTICE_MS 200
 #define CREST_MIN 64 /* connections whose memory is worth giving back */
@@ -116,6 +117,8 @@ void link_deadline(struct link *l, unsigned seconds)
 
 void link_known(struct link *l, enum rank rank)
 {
+	if (!link_is_known(l))
+		l->port->known_ms = clock_mono_ms();
 	lobby_raise(l->port->server->http->lobby, &l->place, rank);
 }
 
@@ -355,7 +358,7 @@ static bool must_yield(const struct port *port)
 {
 	return port->protocol->yields &&
 	       http_pace(port->server->http) == HTTP_BUSY &&
-	       clock_mono_ms() - port->accepted_ms < YIELD_MAX_MS;
+	       clock_mono_ms() - port->known_ms < YIELD_MAX_MS;
 }
 
 static void on_again(evutil_socket_t fd, short what, void *arg)
@@ -374,8 +377,8 @@ static bool is_stale(struct port *port, int fd)
 {
 	struct backlog_entry one = {0};
 
-	if (port->backlog != NULL)
-		one = backlog_take(port->backlog, fd);
+	if (port->protocol->tls != TLS_NONE)
+		one = backlog_take(evconnlistener_get_fd(port->listener), fd, port->protocol->queued_s);
 	if (one.behind > 0)
 		http_note_wait(port->server->http, port->protocol->tls, &one);
 	if (one.is_stale)
@@ -390,8 +393,6 @@ static void on_accept(struct evconnlistener *listener, evutil_socket_t fd,
 	struct link *l = is_stale(port, fd) ? NULL : link_new(port, fd, from, len);
 
 	(void)listener;
-	if (l != NULL)
-		port->accepted_ms = clock_mono_ms();
 	/* And those who were shown out for the last ones leave. */
 	if (++port->accepted % ACCEPT_BURST == 0 || must_yield(port))
 		pause_accepting(port, 0);
@@ -468,9 +469,6 @@ enum code server_listen(struct server *s, uint16_t port,
 	}
 	evconnlistener_set_error_cb(to->listener, on_accept_error);
 	s->ports_n++;
-	if (p->tls != TLS_NONE &&
-	    (to->backlog = backlog_new(s->loop.base, fd)) == NULL)
-		return err_nomem(e);
 	to->again = evtimer_new(s->loop.base, on_again, to);
 	return to->again != NULL ? E_OK : err_nomem(e);
 }
@@ -486,8 +484,6 @@ static void stop_listening(struct server *s)
 		struct port *port = &s->ports[i];
 
 		event_drop(&port->again);
-		backlog_free(port->backlog);
-		port->backlog = NULL;
 		if (port->listener != NULL)
 			evconnlistener_free(port->listener);
 		port->listener = NULL;

@@ -54,7 +54,7 @@ static bool watch(struct node *n, struct overload_port *p, uint16_t port)
 		    .taken = q.taken};
 	p->looks++;
 	p->busy_looks += progress_pace(n) == FRONT_BUSY;
-	if (q.lasted_ms < LASTS_MS || q.per_s == 0)
+	if (q.lasted_ms < LASTS_MS)
 		return false;
 	if ((millicores = enough_millicores(n, p, &q)) != 0)
 		(void)text_fit(enough, sizeof(enough),

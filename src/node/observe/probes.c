@@ -255,7 +255,8 @@ static void probe_port(struct probes *p, enum probe which, uint16_t port)
 	/* A port with a queue takes other clients first; overload.c reports it.
 	 */
 	if (rc == E_OK ||
-	    (rc != E_EXHAUSTED && front_queue(p->n->front, port).is_long) ||
+	    (issues && rc != E_EXHAUSTED &&
+		front_queue(p->n->front, port).is_long) ||
 	    (issues && kept_out && serves_others(p)))
 		evidence_good(v, which);
 	else if (kept_out || !issues)

@@ -18,7 +18,7 @@ void progress_finished(struct node *n)
 	uint64_t now_ms = clock_mono_ms();
 
 	rate_add(&n->progress.finished, WINDOW_MS, now_ms);
-	atomic_store(&n->progress.finished_ms, now_ms);
+	atomic_store(&n->progress.moved_ms, now_ms);
 }
 
 /* Without a recent answer nothing is known, and nobody is kept from an error
@@ -40,6 +40,7 @@ void progress_look(struct node *n)
 	if (store_applied(n->store) != g->applied) {
 		g->applied = store_applied(n->store);
 		g->applied_ms = clock_mono_ms();
+		atomic_store(&g->moved_ms, g->applied_ms);
 	}
 	atomic_store(&g->busy, exceeds(n, n->proposals.issues_n, BUSY_MIN, 1));
 }
@@ -52,13 +53,11 @@ bool progress_has_quorum(const struct node *n)
 bool progress_is_overdue(const struct node *n, const struct proposal *p)
 {
 	uint64_t age_ms = clock_mono_ms() - p->came_ms;
-	bool has_client =
-	    p->kind == PROPOSAL_ISSUE || p->kind == PROPOSAL_ADMIN;
+	bool awaits_log = p->was_proposed && p->state != PROPOSAL_LOGGED;
 
-	return age_ms >=
-	       (has_client && p->was_proposed && progress_has_quorum(n)
-		       ? NODE_ANSWER_MAX_MS
-		       : NODE_ANSWER_MS);
+	return age_ms >= (awaits_log && progress_has_quorum(n)
+				 ? NODE_ANSWER_MAX_MS
+				 : NODE_ANSWER_MS);
 }
 
 bool progress_log_is_full(struct node *n)
@@ -72,9 +71,9 @@ bool progress_log_is_full(struct node *n)
 enum front_pace progress_pace(void *ctx)
 {
 	struct progress *g = &((struct node *)ctx)->progress;
-	uint64_t finished_ms = atomic_load(&g->finished_ms);
+	uint64_t moved_ms = atomic_load(&g->moved_ms);
 
-	if (clock_mono_ms() - finished_ms >= NODE_ANSWER_MS)
+	if (clock_mono_ms() - moved_ms >= NODE_ANSWER_MS)
 		return FRONT_STILL;
 	return atomic_load(&g->busy) ? FRONT_BUSY : FRONT_MOVING;
 }

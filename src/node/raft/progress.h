@@ -15,8 +15,8 @@ struct proposal;
 
 struct progress {
 	struct rate finished;
-	uint64_t applied, applied_ms; /* the log's last move */
-	atomic_uint_fast64_t finished_ms;
+	uint64_t applied, applied_ms;  /* the log's last move */
+	atomic_uint_fast64_t moved_ms; /* that, or the journal's */
 	atomic_bool busy;
 };
 

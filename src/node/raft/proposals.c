@@ -95,8 +95,8 @@ void proposals_applied(struct node *n, struct span raw,
 
 	if (p == NULL)
 		return;
-	if (p->turn > n->proposals.applied_turn)
-		n->proposals.applied_turn = p->turn;
+	if (p->first_turn > n->proposals.applied_turn)
+		n->proposals.applied_turn = p->first_turn;
 	n->proposals.heard_ms = clock_mono_ms();
 	if (p->was_proposed && p->state != PROPOSAL_LOGGED)
 		metric_observe_us(
@@ -604,6 +604,8 @@ static bool submit_batch(struct node *n, struct proposal **batch, size_t count)
 		proposal_move(n, batch[i], PROPOSAL_PROPOSED);
 		batch[i]->proposed_ms = now_us / 1000;
 		batch[i]->turn = ++n->proposals.last_turn;
+		if (batch[i]->first_turn == 0)
+			batch[i]->first_turn = batch[i]->turn;
 		if (!batch[i]->was_proposed)
 			batch[i]->first_proposed_us = now_us;
 		batch[i]->was_proposed = true;
@@ -689,6 +691,7 @@ static void resend_lost(struct node *n)
 		if (p->state != PROPOSAL_PROPOSED)
 			continue;
 		if (p->turn < all->applied_turn) {
+			p->first_turn = 0;
 			proposal_move(n, p, PROPOSAL_TO_PROPOSE);
 			continue;
 		}

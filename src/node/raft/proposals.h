@@ -34,7 +34,9 @@ struct proposal {
 	enum proposal_state state;
 	uint64_t id; /* low bits: its slot */
 	uint64_t came_ms, proposed_ms, first_proposed_us;
-	uint64_t turn;          /* in the order in which raft got them */
+	/* In the order in which raft got them: of its last copy, and of the
+	 * first that may still arrive. */
+	uint64_t turn, first_turn;
 	bool was_proposed;      /* it may be in the log, or still come */
 	bool was_applied;       /* it is */
 	struct ca_issue *issue; /* the asker's, until it is answered */

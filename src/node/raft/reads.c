@@ -119,7 +119,9 @@ void reads_settle(struct node *n)
 			finish(r, E_OK, "");
 		else
 			finish(r, E_UNAVAILABLE,
-			    r->linearizable
+			    r->linearizable && r->index > store_applied(n->store)
+				? "this node is behind the others, and did not catch up within 2 s"
+			    : r->linearizable && r->index == 0
 				? "no quorum confirmed the read within 2 "
 				  "s: more than half of the voters must be "
 				  "up (check with quorate status)"

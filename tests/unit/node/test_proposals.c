@@ -117,13 +117,87 @@ static void log_is_at(uint64_t index)
 	inbox_run(n);
 }
 
-/* Guarantee 6.  The loop answers a proposal once its deadline has passed. */
+static size_t forwarded;
+
+__typeof__(raft_propose) __wrap_raft_propose;
+
+int __wrap_raft_propose(struct raft *r, const struct raft_span *all, size_t count)
+{
+	(void)r;
+	(void)all;
+	forwarded += count;
+	return RAFT_OK;
+}
+
+static void forward_orders(size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		order(KEY_OPERATOR);
+		log_is_at(1);
+	}
+	n->leader = 2;
+	forwarded = 0;
+	proposals_submit(n);
+	assert_int_equal(forwarded, count);
+}
+
+/* Returns how many entries the node has forwarded again. */
+static size_t time_passes(uint64_t ms)
+{
+	for (struct proposal *p = n->proposals.oldest; p != NULL; p = p->next) {
+		p->came_ms -= ms;
+		p->proposed_ms -= ms;
+	}
+	n->proposals.heard_ms -= n->proposals.heard_ms != 0 ? ms : 0;
+	forwarded = 0;
+	proposals_expire(n);
+	proposals_submit(n);
+	return forwarded;
+}
+
+static void is_applied(const struct proposal *p)
+{
+	proposals_applied(n, buf_span(&p->entry), NULL, &(struct ca_result){0});
+}
+
+/* Guarantee 6. */
 TEST(a_proposal_has_two_seconds_to_find_a_quorum)
 {
-	order(KEY_OPERATOR);
-	log_is_at(1);
-	assert_non_null(n->proposals.oldest);
-	assert_true(n->proposals.oldest->deadline_ms <= clock_mono_ms() + 2000);
+	forward_orders(1);
+	(void)time_passes(2000);
+	assert_int_equal(answer.code, E_UNAVAILABLE);
+	assert_non_null(strstr(why, "no quorum"));
+}
+
+TEST(it_waits_longer_while_the_log_moves)
+{
+	forward_orders(1);
+	progress_look(n);
+	(void)time_passes(3000);
+	assert_int_equal(n->proposals.n, 1);
+	(void)time_passes(NODE_ANSWER_MAX_MS);
+	assert_int_equal(answer.code, E_UNAVAILABLE);
+	assert_non_null(strstr(why, "although there is a quorum"));
+}
+
+TEST(only_what_is_known_to_be_lost_is_forwarded_again)
+{
+	forward_orders(5);
+	assert_int_equal(time_passes(NODE_RESEND_MS + 1), 1);
+	is_applied(n->proposals.oldest);
+	assert_int_equal(time_passes(0), 0);
+	is_applied(n->proposals.newest);
+	assert_int_equal(time_passes(0), 3);
+	assert_int_equal(time_passes(0), 0);
+}
+
+TEST(a_copy_from_before_an_election_proves_no_loss)
+{
+	forward_orders(3);
+	proposals_resubmit(n);
+	assert_int_equal(time_passes(0), 3);
+	is_applied(n->proposals.newest);
+	assert_int_equal(time_passes(0), 0);
 }
 
 TEST(what_the_state_refuses_is_not_proposed)

@@ -48,7 +48,7 @@ static void fill(size_t waiting, size_t under_way)
 		queue[k] = (struct proposal){.id = k,
 		    .state = PROPOSAL_TO_SIGN,
 		    .issue = &issues[k],
-		    .deadline_ms = ARRIVED_MS + NODE_ANSWER_MS,
+		    .came_ms = ARRIVED_MS,
 		    .next = k + 1 < waiting ? &queue[k + 1] : NULL};
 	n->proposals.to_sign_n = waiting;
 	n->proposals.n = waiting + under_way;
