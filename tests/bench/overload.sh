@@ -34,7 +34,9 @@ offered() { # agents in a second
 
 overload_run() {
 	local capacity times logged
-	capacity=$(at_west --fresh --connections 32 --streams 1 --connect-ms 20000 --seconds 20 | holds '.rate | floor') || return
+	capacity=$(for times in 32 96; do
+		at_west --fresh --connections $times --streams 1 --connect-ms 20000 --answer-ms 20000 --seconds 20
+	done | holds -s 'map(.rate) | max | floor') || return
 	logged=$(certificates_logged)
 	at_west --agents --rounds 1000 --connections 2000 >"$T/burst"
 	logged=$(($(certificates_logged) - logged))
