@@ -38,17 +38,20 @@ overload_run() {
 		at_west --fresh --connections $times --streams 1 --connect-ms 20000 --answer-ms 20000 --seconds 20
 	done | holds -s 'map(.rate) | max | floor') || return
 	logged=$(certificates_logged)
-	at_west --agents --rounds 1000 --connections 2000 >"$T/burst"
+	at_west --agents --rounds 1000 --connections 2000 --seconds 300 >"$T/burst"
 	logged=$(($(certificates_logged) - logged))
-	for times in 0.5 2 5 10; do
-		case $times in 0.5 | 10) revoke_ms >"$T/revoke-$times" & ;; esac
-		offered "$(jq -n "$capacity * $times | floor")" >"$T/times-$times"
-		wait $! 2>/dev/null
+	for times in 2 5 10; do
+		offered $((capacity * times)) >"$T/times-$times"
 		sleep 3
+	done
+	for times in 0.5 10; do
+		revoke_ms >"$T/revoke-$times" &
+		offered "$(jq -n "$capacity * $times | floor")" >/dev/null
+		wait $!
 	done
 	jq -sc --argjson capacity "$capacity" --argjson logged "$logged" '
 		def ratio(of): . / of * 100 | round / 100;
-		{capacity_per_s: $capacity, burst_s: .[0].seconds,
+		{capacity_per_s: $capacity, burst_s: .[0].seconds, burst_served: .[0].acknowledged, burst_errors: (.[0].errors | add // 0),
 		burst_ratio: (.[0].seconds | ratio(2000 / $capacity)),
 		logged_to_received: (.[0].acknowledged as $got | $logged | ratio($got)),
 		delivered_at_2: (.[1].rate | ratio($capacity)), delivered_at_5: (.[2].rate | ratio($capacity)),
