@@ -25,7 +25,7 @@ quota_apply() { # name millicores pid...
 	group=$(quota_group "$1")
 	mkdir -p "$group" || return
 	trap 'quota_end; world_end' EXIT
-	for pid in "${@:3}" $(for pid in "${@:3}"; do pgrep -P "$pid"; done); do
+	for pid in "${@:3}" $(IFS=, && pgrep -P "${*:3}"); do
 		echo "$pid" >"$group/cgroup.procs" || return
 	done
 	quota_set "$1" "$2"

@@ -2,10 +2,9 @@
 # 2,000 workloads of one cluster restart, with and without a quorum.  The chart sets no
 # limits, so here each node is limited to what the chart requests: all that a full
 # machine guarantees it.  A workload is a client with its own service account, token,
-# key, address and connection, which retries as Istio's agent does.  128 connect at a time.
-# A throttled node answers many requests with UNAVAILABLE, so some agents need more than
-# one round of five attempts.  How many depends on the machine's speed, so they go on until
-# they are served, as real agents do.
+# key, address and connection, which retries as Istio's agent does.  All connect at once.
+# A round of five attempts ends after 20 s at most, so the last agents need several.  How
+# many depends on the machine's speed, so they go on until they are served, as real agents do.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
