@@ -103,7 +103,8 @@ static enum http_pace pace(void *ctx)
 {
 	static const enum http_pace as[] = {[FRONT_STILL] = HTTP_STILL,
 	    [FRONT_MOVING] = HTTP_MOVING,
-	    [FRONT_BUSY] = HTTP_BUSY};
+	    [FRONT_BUSY] = HTTP_BUSY,
+	    [FRONT_BEHIND] = HTTP_BEHIND};
 	const struct front_ops *ops = &((struct front *)ctx)->ops;
 
 	return ops->pace != NULL ? as[ops->pace(ops->ctx)] : HTTP_STILL;

@@ -287,7 +287,7 @@ struct front_question {
 
 struct ocsp_answer;
 struct search_index;
-enum front_pace { FRONT_STILL, FRONT_MOVING, FRONT_BUSY }; /* as http_pace */
+enum front_pace { FRONT_STILL, FRONT_MOVING, FRONT_BUSY, FRONT_BEHIND }; /* as http_pace */
 
 struct front_ops {
 	void *ctx;

@@ -15,6 +15,7 @@ enum http_pace {
 	HTTP_STILL,  /* no work has been done lately */
 	HTTP_MOVING,
 	HTTP_BUSY,   /* it moves, and has all the work that it can take */
+	HTTP_BEHIND, /* the thread that does the work needs the CPU first */
 };
 struct http_config {
 	const char *listen; /* an IP address */

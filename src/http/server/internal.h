@@ -108,7 +108,7 @@ struct protocol {
 	unsigned queued_s; /* with TLS: how long a connection may wait */
 	bool proxied; /* a proxy may stand in front of this port */
 	bool shared;  /* several threads listen on it */
-	bool yields;  /* it takes few connections while the pace is HTTP_BUSY */
+	bool yields;  /* it takes few connections while others are busy */
 	/* The connection stands.  After each of these it may be gone. */
 	void (*open)(struct link *l);
 	void (*readable)(struct link *l);

@@ -356,9 +356,10 @@ static void pause_accepting(struct port *port, unsigned ms)
 
 static bool must_yield(const struct port *port)
 {
-	return port->protocol->yields &&
-	       http_pace(port->server->http) == HTTP_BUSY &&
-	       clock_mono_ms() - port->known_ms < YIELD_MAX_MS;
+	enum http_pace pace = port->protocol->yields ? http_pace(port->server->http) : HTTP_MOVING;
+
+	return pace == HTTP_BEHIND ||
+	       (pace == HTTP_BUSY && clock_mono_ms() - port->known_ms < YIELD_MAX_MS);
 }
 
 static void on_again(evutil_socket_t fd, short what, void *arg)

@@ -9,6 +9,10 @@
 #define BUSY_MIN 16
 #define FULL_MIN 128
 #define FULL_WINDOWS 3
+/* A loop that is so late for its turn gets the CPU before new clients do.  If
+ * that has not helped by STALLED_MS, they shall hear of the fault. */
+#define BEHIND_MS 40
+#define STALLED_MS 1500
 
 _Static_assert(NODE_ANSWER_MAX_MS < NODE_STAMP_OFF_MS,
     "a leader takes an entry for as long as it may be proposed again");
@@ -42,6 +46,7 @@ void progress_look(struct node *n)
 		g->applied_ms = clock_mono_ms();
 		atomic_store(&g->moved_ms, g->applied_ms);
 	}
+	atomic_store(&g->due_ms, clock_mono_ms() + n->tick_ms);
 	atomic_store(&g->busy, exceeds(n, n->proposals.issues_n, BUSY_MIN, 1));
 }
 
@@ -72,8 +77,11 @@ enum front_pace progress_pace(void *ctx)
 {
 	struct progress *g = &((struct node *)ctx)->progress;
 	uint64_t moved_ms = atomic_load(&g->moved_ms);
+	uint64_t due_ms = atomic_load(&g->due_ms), now_ms = clock_mono_ms();
 
-	if (clock_mono_ms() - moved_ms >= NODE_ANSWER_MS)
+	if (now_ms >= due_ms + BEHIND_MS && now_ms < due_ms + STALLED_MS)
+		return FRONT_BEHIND;
+	if (now_ms - moved_ms >= NODE_ANSWER_MS)
 		return FRONT_STILL;
 	return atomic_load(&g->busy) ? FRONT_BUSY : FRONT_MOVING;
 }

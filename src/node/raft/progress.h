@@ -17,6 +17,7 @@ struct progress {
 	struct rate finished;
 	uint64_t applied, applied_ms;  /* the log's last move */
 	atomic_uint_fast64_t moved_ms; /* that, or the journal's */
+	atomic_uint_fast64_t due_ms;   /* the loop's next turn, at the latest */
 	atomic_bool busy;
 };
 
