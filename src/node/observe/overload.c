@@ -25,6 +25,11 @@ static uint64_t cpu_us(const struct node *n)
 	return cpu_us_of(0) + cpu_us_of(signer_pid(n->signer));
 }
 
+static bool was_mostly_busy(const struct overload_port *p)
+{
+	return p->busy_looks * 2 > p->looks;
+}
+
 /* 0: CPU is not known to be what it lacks.  The CPU for each client includes
  * the node's other work, which makes the result generous. */
 static uint64_t enough_millicores(const struct node *n,
@@ -32,7 +37,7 @@ static uint64_t enough_millicores(const struct node *n,
 {
 	uint64_t millicores;
 
-	if (p->busy_looks * 2 > p->looks || q->taken == p->taken)
+	if (was_mostly_busy(p) || q->taken == p->taken)
 		return 0;
 	millicores =
 	    (cpu_us(n) - p->cpu_us) / (q->taken - p->taken) * q->per_s / 1000;
@@ -63,8 +68,8 @@ static bool watch(struct node *n, struct overload_port *p, uint16_t port)
 	(void)text_fit(n->overload.cause, sizeof(n->overload.cause),
 	    "it is overloaded, so new clients wait for port %u%s",
 	    (unsigned)port,
-	    millicores != 0 ? enough
-			    : " while others wait for its signer or the log");
+	    was_mostly_busy(p) ? " while others wait for its signer or the log"
+			       : enough);
 	metric_set(M_cpu_needed, millicores);
 	return true;
 }
