@@ -141,7 +141,6 @@ static bool is_silent(const json_t *status, const json_t *m)
 	return false;
 }
 
-/* *other: the gravest that another node explains by an alarm. */
 /* Deleted files come first, because other advice may be to restart the node. */
 static void note_unknown(struct health_facts *f, struct health_promise one)
 {
@@ -154,6 +153,7 @@ static void note_unknown(struct health_facts *f, struct health_promise one)
 		f->unknown = one;
 }
 
+/* *other: the gravest that another node explains by an alarm. */
 static void read_member_promises(
     struct health_facts *f, const json_t *m, struct health_promise *other)
 {

@@ -138,7 +138,7 @@ static void print_json(const struct books *b, const struct options *o)
 	       ",\"given_up\":%" PRIu64 ",\"p50_us\":%u,\"p99_us\":%u,"
 	       "\"max_us\":%u,\"gap_us\":%" PRIu64 ",\"gap_at_us\":%" PRIu64
 	       ",\"dials\":%" PRIu64 ",\"late_us\":%" PRIu64
-",\"cpu_us\":%.0f,\"per_second\":[",
+	       ",\"cpu_us\":%.0f,\"per_second\":[",
 	    b->unknown, b->refused, b->unreachable, b->wrong, b->given_up,
 	    latency_at(b, 0.5), latency_at(b, 0.99), latency_at(b, 1),
 	    b->gap_us, b->gap_at_us, b->dials, b->late_us, own_cpu_us());

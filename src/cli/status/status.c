@@ -88,8 +88,7 @@ static void add_cut_off(
 	    (count == STRANDED_AT_LEAST && workloads(own) > workloads(nodes));
 
 	(void)json_object_del(o, "cut_off_why");
-	if (!json_is_object(nodes) || 
-(rc == E_OK && knows_better)) {
+	if (!json_is_object(nodes) || (rc == E_OK && knows_better)) {
 		json_set(o, "cut_off", rc == E_OK ? own : json_null());
 		if (rc != E_OK)
 			add_unknown(o,
