@@ -80,6 +80,14 @@ static bool has_ended(const struct ca *ca, const struct ca_view *v, uint64_t id)
 	return !ca_has_right(ca_who(v, id), CA_IS_MEMBER);
 }
 
+/* A suspension that has ended still shows that its cluster was stolen.  Half of
+ * the list stays free for the suspensions in journals. */
+static bool needs_room(const struct ca_view *v, const struct suspensions *all,
+    const struct ca_suspend *next)
+{
+	return v->level < CA_LEVEL_1_4 || all->n + next->n > CA_LIST_MAX / 2;
+}
+
 enum code suspend_apply(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e)
 {
@@ -93,7 +101,8 @@ enum code suspend_apply(struct ca *ca, const struct ca_view *v,
 	if (ca->received_ms != 0 && ca->blocks_ms < since_ms)
 		since_ms = ca->blocks_ms;
 	for (size_t i = 0; i < v->suspended.n; i++)
-		if (has_ended(ca, v, v->suspended.v[i].node))
+		if (needs_room(v, &all, s) &&
+		    has_ended(ca, v, v->suspended.v[i].node))
 			suspensions_remove(&all, v->suspended.v[i].node);
 	/* A journal may be merged after the node was restored. */
 	for (size_t i = 0; i < s->n; i++)

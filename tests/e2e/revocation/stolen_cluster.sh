@@ -44,6 +44,9 @@ must "west is stolen again" approved issuer suspend west --force --yes
 node_kill west
 must "that node is removed" wait_for 20 approved member remove 4
 must "its issuers are revoked" approved issuer revoke west --node 4 "${phrase[@]}"
+must "another node is suspended by mistake" approved issuer suspend south --force --yes
+must "which is lifted" approved issuer suspend south --lift --force --yes
+expect 1 "west, which nobody blocked, still gets no CA" 'its last node was suspended' q "${delegate[@]}"
 mv west west-stolen-again && rm tokens/join-west
 must "west gets a third node" approved_join west
 must "and a third request" asks last.pem "${delegate[@]}"
