@@ -5,6 +5,7 @@
  * there, so that no server can bring back an older state. */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/fs.h"
@@ -319,7 +320,7 @@ static enum code keep(
 {
 	enum code rc = save(s, v, head, e);
 
-	if (rc != E_OK && s->urgent) {
+	if (rc != E_OK && (s->urgent || access(s->dir, W_OK) != 0)) {
 		(void)fprintf(s->err,
 		    "quorate: warning: " SESSION_TRUST
 		    " cannot be saved in the operator directory, which is full "

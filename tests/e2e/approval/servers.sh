@@ -25,6 +25,20 @@ check "her trust.json is as new as the requester's" test "$(jq '.entries | lengt
 must "a read-only directory is used" q snapshot save saved --identity copy --read-only-identity
 lists copy "and is not written" east,balancer
 
+mounted() { # directory, command...
+	# shellcheck disable=SC2016 # sh expands it
+	unshare --map-root-user --mount sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "$T/$1" quorate "${@:2}" --identity "$T/$1"
+}
+cp -r signer stale
+if unshare --map-root-user --mount true 2>/dev/null; then
+	expect 0 "one on a read-only file system needs no option" 'full or read-only' mounted stale audit
+	must "a change is requested" asks ttl.pem policy set --ttl-default 12h
+	must "and signed" as_bob sign ttl.pem --yes
+	expect 0 "that directory submits it, and knows the outcome" 'full or read-only' mounted stale submit ttl.pem
+else
+	echo "skip a read-only file system: there are no mount namespaces"
+fi
+
 must "a third node is approved" approved_join south
 must "carol lists certificates" q cert list --identity carol
 must "the first node dies" node_kill east
