@@ -14,6 +14,7 @@ struct log_facts log_facts_read(json_t *o)
 	    .trust = value_of(o, "trust", JSON_ARRAY),
 	    .suspended = said_of(o, "suspended"),
 	    .suspended_nodes = value_of(o, "suspended_nodes", JSON_ARRAY),
+	    .suspensions_known = said_of(o, "suspensions_known").yes,
 	    .certified = value_of(o, "certified", JSON_OBJECT),
 	    .asks_restore = has_word(o, "kind", "restore"),
 	};

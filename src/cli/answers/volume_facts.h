@@ -22,6 +22,7 @@ struct log_facts {
 	const json_t *trust; /* for json_trust_take() */
 	struct yes_no suspended;
 	const json_t *suspended_nodes; /* see volume_node_at() */
+	bool suspensions_known;        /* that list is complete */
 	json_t *certified;             /* see certified_row_read() */
 	bool asks_restore;             /* only in an approval request */
 };

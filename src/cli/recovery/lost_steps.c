@@ -277,7 +277,8 @@ static void add_journal_steps(
 static void add_data_steps(
     const struct lost *l, json_t *steps, struct buf *text)
 {
-	if (l->issuers_revoked > 0 || removes_any(l, true)) {
+	if (l->issuers_revoked > 0 || removes_any(l, true) ||
+	    (!l->facts.suspensions_known && removes_any(l, false))) {
 		buf_add_str(text,
 		    "If the removed nodes were stolen, never use their data "
 		    "or seal keys again, and do not give their clusters a node "
