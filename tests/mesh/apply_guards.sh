@@ -133,6 +133,9 @@ END
 chmod +x "$T/proxy/kubectl"
 same "a review that fails is unknown to doctor" 'unread unknown' "$(PATH=$T/proxy:$PATH finding east)"
 PATH=$T/proxy:$PATH expect 6 "and apply waits for it" 'ask +whether east enforces RBAC could not be checked: .*bad gateway' apply --dry-run
+must "a binding makes the node a cluster-admin" kubectl --context east create clusterrolebinding node \
+	--clusterrole=cluster-admin --serviceaccount=quorate-system:quorate
+expect 6 "which --prune does not accept" 'ask +the node in east may read the Secrets of every namespace' apply --dry-run --prune
 must "a binding gives every service account all permissions" kubectl --context east create clusterrolebinding all \
 	--clusterrole=cluster-admin --group=system:serviceaccounts
 check "which is as bad as no RBAC" wait_for 10 eval '[ "$(finding east)" = "rbac problem" ]'

@@ -62,6 +62,21 @@ expect 2 "--readmit takes a node of the file" 'has no such node' run --prune --r
 expect 6 "without it, the cluster gets nothing" '^ +quorate apply -f quorate.yaml --prune --readmit west$' run --prune
 check "and its block stays" eval 'q blocked | grep -w west'
 rm -f approval.pem
+expect 6 "a seal key from before the block must go, although it is newer than the removal" 'west has a seal key that a thief may know' \
+	run --prune --readmit west
+keep
+must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
+for options in '' --prune; do
+	# shellcheck disable=SC2086 # there may be none
+	expect 1 "a blocked cluster gets no other (options: $options)" 'west does not get a seal key, because that cluster is blocked' run $options
+	check "so it has none" fails_with NotFound west get secret quorate-seal
+done
+rm -f approval.pem
+must "the thief creates one" west create secret generic quorate-seal --from-literal="key=$(openssl rand -hex 32)"
+must "an unrelated request waits" eval 'fails_with approval q policy set --ttl-default 12h && mv order-*.pem approval.pem'
+expect 6 "that key must go too" 'west has a seal key that a thief may know' run --prune --readmit west
+keep
+must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
 expect 6 "one request has the node" 'sign: Node west is new' run --prune --readmit west
 keep
 check "and the lift" said 'sign: Cluster west: its block is lifted'
@@ -73,7 +88,7 @@ check "and told what the file cannot show" said 'Not compared: whether cluster w
 check "and what submits it" said 'runs: quorate apply -f quorate.yaml --prune --readmit west$'
 expect 6 "no other run submits or deletes that request" 'approval.pem lifts the block of cluster west' run --prune
 same "so the node has no vote yet" '1 east' "$(voters)"
-expect 6 "that run admits the node" 'install Istio in east' run --prune --readmit west
+expect 6 "another administrator's run with it admits the node" 'install Istio in east' bob run --prune --readmit west
 same "which votes" '1 east, 3 west' "$(voters)"
 check "and the block is lifted" prints_no west q blocked
 expect 1 "which does not bring the early request back" 'which was blocked after|changed after' q submit "$T/early.pem"
@@ -111,7 +126,7 @@ must "it is blocked again" on_west --block
 must "one signature may lift a block" approved policy set --cluster-signatures 1
 expect 6 "then the thief's signing key keeps every secret from it" 'west does not get a join token' run --prune --readmit west --dry-run
 must "two are needed again" approved policy set --cluster-signatures 0
-expect 6 "the former seal key must go" "west still has the former node's seal key" run --prune --readmit west
+expect 6 "the former seal key must go" 'west has a seal key that a thief may know' run --prune --readmit west
 keep
 check "before any request" test ! -e approval.pem
 must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
@@ -132,4 +147,18 @@ must "the thief's key is found there later" west create secret generic quorate-b
 edit 's/^install:.*/&\nbackup: {node: west, size: 1Gi}/'
 expect 6 "the job is to return" 'must sign approval.pem' run --prune
 check "with another key, although no step is owed for it" test "$(job_key)" != "$planted"
+
+# ---- A stolen cluster that nobody blocked ----
+
+rm approval.pem
+must "west's node is suspended again" approved issuer suspend west --force --yes
+must "and removed" approved member remove west
+must "its issuers are revoked" approved issuer revoke west --node 4 --passphrase-file "$T/passphrase"
+expect 6 "its seal key must go" 'west has a seal key that a thief may know' run --prune --readmit west
+keep
+must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
+unblocked="Warning: cluster west still has a service-account signing key from before its node's removal"
+expect 6 "its return warns of the signing key" "$unblocked" run --prune --readmit west
+expect 0 "also the signer" "$unblocked" bob_signs
+expect 6 "and ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
 finish

@@ -51,6 +51,18 @@ const struct ca_revoke *against_file_lift(
 		   : NULL;
 }
 
+bool against_file_admits(const struct request *r, const struct domain_node *n)
+{
+	const struct ca_envelope *env = request_envelope(r);
+
+	for (const struct ca_admin *c = env->commands;
+	     c < env->commands + env->commands_n; c++)
+		if (c->kind == CA_ADMIN_SET_NODE && !c->u.set_node.removed &&
+		    span_eq_str(c->u.set_node.cluster, n->name))
+			return true;
+	return false;
+}
+
 bool against_file_prunes(const struct request *r, const struct differences *now,
     const struct differences *after)
 {
@@ -313,6 +325,31 @@ static enum code read_backup_key(
 	return f->backup.unread ? E_OK : rc;
 }
 
+static void print_warning(const struct session *s, struct buf *warning)
+{
+	if (warning->len == 0 || !buf_add_u8(warning, 0))
+		return;
+	(void)fputs("Warning: ", s->err);
+	output_text(s->err, (const char *)warning->p);
+	(void)fputs(".\n", s->err);
+}
+
+static enum code judge_returns(const struct domain_file *f,
+    const struct request *r, struct session *s, struct err *e)
+{
+	enum code rc = E_OK;
+
+	DOMAIN_EACH_NODE(f, n) {
+		CLEANUP(buf_free) struct buf warning = {0};
+
+		if (rc == E_OK && n->in_chart && against_file_admits(r, n) &&
+		    (rc = thief_keys_warn_unblocked(
+			 &warning, s, n->name, n->context, e)) == E_OK)
+			print_warning(s, &warning);
+	}
+	return rc;
+}
+
 static enum code judge_lift(const struct domain_file *f,
     const struct request *r, struct session *s, json_t *uncompared,
     struct err *e)
@@ -333,11 +370,7 @@ static enum code judge_lift(const struct domain_file *f,
 		    n->name);
 	if ((rc = thief_keys_warn(&warning, s, lift, n->context, e)) != E_OK)
 		return rc;
-	if (warning.len > 0 && buf_add_u8(&warning, 0)) {
-		(void)fputs("Warning: ", s->err);
-		output_text(s->err, (const char *)warning.p);
-		(void)fputs(".\n", s->err);
-	}
+	print_warning(s, &warning);
 	return !warning.failed &&
 		       json_array_append_new(uncompared,
 			   json_sprintf("whether cluster %s, whose block it "
@@ -361,6 +394,7 @@ enum code against_file_judge(struct domain_file *f, const struct request *r,
 	    (rc = check_differences(f, r, s, &d, e)) == E_OK &&
 	    (rc = against_file_check_nodes(f, r, s->args, e)) == E_OK &&
 	    (rc = vouch_for_rest(f, r, s, &d, uncompared, e)) == E_OK &&
+	    (rc = judge_returns(f, r, s, e)) == E_OK &&
 	    (rc = judge_lift(f, r, s, uncompared, e)) == E_OK &&
 	    (rc = check_unlisted(f, s, &d, e)) == E_OK)
 		add_verdict(verdict, f, &d);

@@ -21,6 +21,8 @@ enum code against_file_check_nodes(const struct domain_file *f,
  * `apply --readmit` does; or NULL. */
 const struct ca_revoke *against_file_lift(
     const struct domain_file *f, const struct request *r);
+/* Does it admit a node in that cluster? */
+bool against_file_admits(const struct request *r, const struct domain_node *n);
 /* Does it remove or reset something, so that only --prune submits it?  now and
  * after: the differences without that option. */
 bool against_file_prunes(const struct request *r, const struct differences *now,

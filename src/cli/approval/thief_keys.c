@@ -3,10 +3,12 @@
 #include "auth/jwks.h"
 #include "ca/apply/standing.h"
 #include "ca/apply/trust_walk.h"
+#include "ca/model/heirs.h"
 #include "cli/cleanup.h"
+#include "cli/domain/belongs.h"
+#include "cli/domain/distrust.h"
 #include "cli/kube/kubectl.h"
-
-#define AGAIN ", so the thief gets certificates again once the block is lifted"
+#include "cli/session/audit.h"
 
 CLEANUP_FOR(struct jwks, jwks_free)
 
@@ -62,8 +64,10 @@ static enum code read_served(
 	return rc == E_OK ? jwks_parse(buf_span(&text), out, e) : rc;
 }
 
-enum code thief_keys_warn(struct buf *out, struct session *s,
-    const struct ca_revoke *lift, const char *context, struct err *e)
+/* since: what the keys are older than, and the consequence. */
+static enum code warn(struct buf *out, struct session *s,
+    const struct ca_revoke *lift, const char *context, const char *since,
+    struct err *e)
 {
 	CLEANUP(jwks_freep) struct jwks *served = NULL;
 	struct search q = {.lift = lift};
@@ -83,14 +87,14 @@ enum code thief_keys_warn(struct buf *out, struct session *s,
 	if (q.is_served)
 		buf_printf(out,
 		    "cluster %.*s still has a service-account signing key "
-		    "from before its block" AGAIN ". Replace that key first",
-		    SPAN_ARG(lift->what));
+		    "from before %s. Replace that key first",
+		    SPAN_ARG(lift->what), since);
 	else if (q.is_kept)
 		buf_printf(out,
 		    "the log still has a service-account signing key of "
-		    "cluster %.*s from before its block" AGAIN
-		    ". First run quorate cluster set-jwks",
-		    SPAN_ARG(lift->what));
+		    "cluster %.*s from before %s. First run quorate cluster "
+		    "set-jwks",
+		    SPAN_ARG(lift->what), since);
 	else if (q.served == NULL || !q.any)
 		buf_printf(out,
 		    "it is not known whether cluster %.*s still has the "
@@ -98,4 +102,43 @@ enum code thief_keys_warn(struct buf *out, struct session *s,
 		    SPAN_ARG(lift->what),
 		    q.any ? unread.text : "the log has no earlier key");
 	return buf_check(out, e);
+}
+
+enum code thief_keys_warn(struct buf *out, struct session *s,
+    const struct ca_revoke *lift, const char *context, struct err *e)
+{
+	return warn(out, s, lift, context,
+	    "its block, so the thief gets certificates again once the block is "
+	    "lifted",
+	    e);
+}
+
+static bool removes(const struct ca_envelope *env, const void *node)
+{
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (ca_removed_by(&env->commands[i]) == *(const uint64_t *)node)
+			return true;
+	return false;
+}
+
+enum code thief_keys_warn_unblocked(struct buf *out, struct session *s,
+    const char *cluster, const char *context, struct err *e)
+{
+	struct ca_revoke until = {.what = span_str(cluster)};
+	const struct ca_view *v;
+	enum distrust is;
+	uint64_t node;
+	enum code rc = distrust_find(s, cluster, &is, e);
+
+	if (rc != E_OK || is != DISTRUST_STOLEN ||
+	    (rc = session_seen(s, &v, e)) != E_OK)
+		return rc;
+	node = domain_member(v, cluster)->id;
+	rc = find_trust_entry(s, removes, &node, &until.block_index, e);
+	return rc == E_OK ? warn(out, s, &until, context,
+				"its node's removal, so a thief who had the "
+				"whole cluster gets certificates again once it "
+				"has a node",
+				e)
+			  : rc;
 }

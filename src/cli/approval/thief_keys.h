@@ -10,5 +10,8 @@
 enum code thief_keys_warn(struct buf *out, struct session *s,
     const struct ca_revoke *lift, const char *context,
     struct err *e) MUST_CHECK;
+/* The same for a cluster without a block, if its last node was stolen. */
+enum code thief_keys_warn_unblocked(struct buf *out, struct session *s,
+    const char *cluster, const char *context, struct err *e) MUST_CHECK;
 
 #endif

@@ -31,7 +31,10 @@ struct admission {
 	struct ca_admin lift;
 	bool lifts;  /* that is due, and is among the differences */
 	bool warned; /* of a signing key that the thief had */
+	bool relies; /* on the request, for a seal key */
 };
+
+static enum code hold_back_nodes(struct admission *m, struct err *e);
 
 static size_t pending(const struct differences *d)
 {
@@ -108,16 +111,19 @@ static bool leads_to_file(const struct admission *m, const struct request *r,
 /* request_read() compares the time of a block, for which clocks must agree. */
 static bool admits_held_back(struct install *in, const struct request *r)
 {
-	const struct ca_envelope *env = request_envelope(r);
-
-	for (const struct ca_admin *c = env->commands;
-	     c < env->commands + env->commands_n; c++)
-		INSTALL_EACH_SITE(in, s)
-			if (c->kind == CA_ADMIN_SET_NODE &&
-			    !c->u.set_node.removed && s->n->unread &&
-			    span_eq_str(c->u.set_node.cluster, s->n->name))
-				return true;
+	INSTALL_EACH_SITE(in, s)
+		if (s->n->unread && against_file_admits(r, s->n))
+			return true;
 	return false;
+}
+
+static bool is_requested(struct admission *m, const struct site *s)
+{
+	CLEANUP(request_free) struct request r = {0};
+
+	return !fs_is_absent(m->path) &&
+	       request_read(&r, m->in->s, m->path, &(struct err){0}) == E_OK &&
+	       !r.logged && against_file_admits(&r, s->n);
 }
 
 static bool lacks_option(const struct install *in, const struct request *r)
@@ -226,8 +232,9 @@ static enum code take_request(struct admission *m, struct err *e)
 
 	if (rc == E_OK && why != NULL) {
 		(void)install_do(m->in, "delete %s, which %s", m->path, why);
-		/* It no longer vouches for the key that the backup job has. */
+		/* It no longer vouches for the keys that the clusters have. */
 		if ((rc = drop_request(m, e)) == E_OK && !m->in->dry &&
+		    (!m->relies || (rc = hold_back_nodes(m, e)) == E_OK) &&
 		    (rc = install_backup_key(m->in, false, e)) == E_OK)
 			rc = compare(m, e);
 	} else if (rc == E_OK && lacks_option(m->in, &r)) {
@@ -376,6 +383,7 @@ static enum code may_admit(
 	const struct ca_node *former;
 	const struct ca_view *v;
 	bool acts = false;
+	uint64_t id;
 	enum code rc = site_may_get_secret(in, s->n, "a join token", may, e);
 
 	if (rc != E_OK || !*may || in->dry ||
@@ -383,6 +391,7 @@ static enum code may_admit(
 	    (rc = session_seen(in->s, &v, e)) != E_OK ||
 	    (former = domain_member(v, s->n->name)) == NULL)
 		return rc;
+	id = former->id;
 	*may = s->n->witness || !fs_is_absent(m->path) ||
 	       root_key_need(in->a, in->s, &why) == E_OK;
 	if (!*may) {
@@ -390,10 +399,13 @@ static enum code may_admit(
 		    s->n->name, why.text);
 		return E_OK;
 	}
-	rc = readmit_check_seal_key(in, s, former, may, e);
-	return rc == E_OK && *may
-		   ? install_await_successor(in, s, former->id, may, e)
-		   : rc;
+	/* Whoever made the request has checked the key. */
+	if (is_requested(m, s))
+		m->relies = true;
+	else
+		rc = readmit_check_seal_key(in, s, may, e);
+	return rc == E_OK && *may ? install_await_successor(in, s, id, may, e)
+				  : rc;
 }
 
 static enum code hold_back_nodes(struct admission *m, struct err *e)
@@ -459,7 +471,6 @@ enum code step_admit(struct install *in, struct err *e)
 {
 	struct admission m = {.in = in};
 	enum code rc = begin(&m, e);
-	bool was_blocked = m.lifts;
 
 	if (rc == E_OK && !in->halted && !fs_is_absent(m.path))
 		rc = take_request(&m, e);
@@ -481,7 +492,7 @@ enum code step_admit(struct install *in, struct err *e)
 			? "the log has the file's operators, nodes and settings"
 			: "the log has the file's nodes and settings. The file "
 			  "lists no operators, so they are not compared");
-	if (rc == E_OK && was_blocked && !in->dry)
+	if (rc == E_OK && in->returns && !in->dry)
 		rc = readmit_tell_back(in, e);
 	if (rc == E_OK && !in->halted && in->prune)
 		rc = install_backup_prune(in, e);

@@ -186,6 +186,41 @@ static void wait_for_final(struct install *in)
 	buf_clear(&in->f->backup.op.spki);
 }
 
+/* Creates a key unless f->backup.op has the one to register.  To register a key
+ * that is there gives away as much as to write one. */
+static enum code give_key(
+    struct install *in, const struct domain_node *n, bool stolen, struct err *e)
+{
+	const struct kubectl k = {n->context, DOMAIN_NAMESPACE};
+	struct buf *spki = &in->f->backup.op.spki;
+	const struct ca_view *v;
+	bool may = false;
+	enum code rc =
+	    site_may_get_secret(in, n, "the backup job's key", &may, e);
+
+	if (rc == E_OK && stolen && !may) {
+		install_say(in, STEP_ASK,
+		    "the thief may have the backup job's key. If that cluster "
+		    "does not come back soon, remove the key without a "
+		    "successor");
+		install_next(in, "quorate operator remove " DOMAIN_BACKUP);
+	}
+	if (!may) {
+		in->f->backup.unread = true;
+		buf_clear(spki);
+	}
+	if (!may || (rc = session_seen(in->s, &v, e)) != E_OK)
+		return rc;
+	if (spki->len > 0)
+		return follow_root(in, &k, v->root_cert, e);
+	return install_do(in,
+		   "%s: create the backup job's auditor, "
+		   "Secret " DOMAIN_BACKUP_SECRET,
+		   n->name)
+		   ? create(in, &k, spki, e)
+		   : E_OK;
+}
+
 /* Without --prune, the comparison reports a key that was removed, and another
  * that has the name. */
 enum code install_backup_key(struct install *in, bool requested, struct err *e)
@@ -195,7 +230,7 @@ enum code install_backup_key(struct install *in, bool requested, struct err *e)
 	const struct domain_node *n;
 	const struct ca_operator *had;
 	const struct ca_view *v;
-	bool may = false, stolen = false, waits = false, planted = false;
+	bool stolen = false, waits = false, planted = false;
 	enum code rc = domain_read_backup_key(f, e);
 
 	if (rc == E_OK && in->prune && f->backup.node == NULL)
@@ -225,28 +260,5 @@ enum code install_backup_key(struct install *in, bool requested, struct err *e)
 		buf_clear(spki);
 	if (!in->prune && wanted_live_operator(v, DOMAIN_BACKUP) != NULL)
 		return E_OK;
-	/* To register a key that is there gives away as much as to write one.
-	 */
-	rc = site_may_get_secret(in, n, "the backup job's key", &may, e);
-	if (rc == E_OK && stolen && !may) {
-		install_say(in, STEP_ASK,
-		    "the thief may have the backup job's key. If that cluster "
-		    "does not come back soon, remove the key without a "
-		    "successor");
-		install_next(in, "quorate operator remove " DOMAIN_BACKUP);
-	}
-	if (!may) {
-		f->backup.unread = true;
-		buf_clear(spki);
-	}
-	if (!may || (rc = session_seen(in->s, &v, e)) != E_OK)
-		return rc;
-	if (spki->len > 0)
-		return follow_root(in, &k, v->root_cert, e);
-	return install_do(in,
-		   "%s: create the backup job's auditor, "
-		   "Secret " DOMAIN_BACKUP_SECRET,
-		   f->backup.node)
-		   ? create(in, &k, spki, e)
-		   : E_OK;
+	return give_key(in, n, stolen, e);
 }

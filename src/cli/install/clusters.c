@@ -8,6 +8,8 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/values.h"
+#include "cli/domain/belongs.h"
+#include "cli/domain/distrust.h"
 #include "cli/install/install.h"
 #include "cli/install/objects.h"
 #include "cli/term/output.h"
@@ -171,16 +173,39 @@ static enum code create_seal_key(
 	return rc;
 }
 
-/* A cluster that is rebuilt after a theft stays blocked until it has a new
- * node. Its new seal key protects nothing before that node is admitted. */
-static bool was_removed(struct install *in, const struct site *s)
+/* `issuer approve` admits a node in a cluster that is still blocked, so a run
+ * without --prune prepares a rebuilt one for that.  --readmit takes no such
+ * key.
+ */
+static bool is_rebuilt(struct install *in, const struct site *s)
 {
-	const struct ca_node *member;
-	const struct ca_view *v;
+	bool has_run = true;
 
-	return in->s != NULL && session_seen(in->s, &v, NULL) == E_OK &&
-	       (member = domain_member(v, s->n->name)) != NULL &&
-	       member->removed;
+	return !in->prune && readmit_former(in, s) != NULL &&
+	       site_has(&s->kubectl, "endpointslice", DOMAIN_SLICE, &has_run,
+		   &(struct err){0}) == E_OK &&
+	       !has_run;
+}
+
+static enum code give_new_seal_key(
+    struct install *in, struct site *s, json_t *values, struct err *e)
+{
+	enum distrust is = DISTRUST_NONE;
+	bool may = false;
+	enum code rc =
+	    is_rebuilt(in, s) ? distrust_find(in->s, s->n->name, &is, e) : E_OK;
+
+	if (rc == E_OK && is == DISTRUST_NONE)
+		rc = site_may_get_secret(in, s->n, "a seal key", &may, e);
+	s->unsealed = !may && is == DISTRUST_NONE;
+	if (rc != E_OK || s->unsealed ||
+	    !install_do(in,
+		"%s: create the seal key, Secret " OBJECTS_SEAL_SECRET
+		"; keep a copy outside the cluster",
+		s->n->name))
+		return rc;
+	rc = create_seal_key(in, s, values, e);
+	return rc == E_OK && may ? readmit_note_seal_key(in, s, e) : rc;
 }
 
 /* A Secret of another name is the user's own, as from a secret store. */
@@ -206,18 +231,7 @@ static enum code give_seal_key(
 		in->halted = true;
 		return E_OK;
 	}
-	may = was_removed(in, s);
-	if (!may)
-		rc = site_may_get_secret(in, s->n, "a seal key", &may, e);
-	in->halted |= !may;
-	if (!may)
-		return rc;
-	return install_do(in,
-		   "%s: create the seal key, Secret " OBJECTS_SEAL_SECRET
-		   "; keep a copy outside the cluster",
-		   s->n->name)
-		   ? create_seal_key(in, s, values, e)
-		   : E_OK;
+	return give_new_seal_key(in, s, values, e);
 }
 
 /* ---- GitOps ---- */
@@ -301,7 +315,7 @@ static enum code give_chart(struct install *in, struct site *s, struct err *e)
 		rc = await_sync(in, s, values, e);
 	if (rc == E_OK && !in->halted)
 		rc = give_seal_key(in, s, values, e);
-	if (rc == E_OK && !in->halted && !gitops)
+	if (rc == E_OK && !in->halted && !gitops && !s->unsealed)
 		rc = install_chart(in, s, values, e);
 	return rc;
 }
@@ -399,6 +413,19 @@ static void check_access(struct install *in, const struct site *s)
 	}
 }
 
+/* A binding that is not the chart's may grant that.  check_access() has
+ * reported a cluster that does not answer such a question. */
+static void check_node_rights(struct install *in, const struct site *s)
+{
+	if (kubectl_check_account(&s->kubectl, DOMAIN_RELEASE) == ACCESS_OPEN)
+		install_say(in, STEP_KEPT,
+		    "the node in %s may read the Secrets of every namespace, "
+		    "which the chart does not grant. Remove the "
+		    "ClusterRoleBinding that gives this to the service "
+		    "account " DOMAIN_NAMESPACE "/" DOMAIN_RELEASE,
+		    s->n->name);
+}
+
 /* Two contexts can lead to one cluster, as when merged kubeconfig files all
  * call theirs "default". */
 static enum code check_apart(struct install *in, struct err *e)
@@ -476,6 +503,10 @@ enum code step_clusters(struct install *in, struct err *e)
 	INSTALL_EACH_SITE(in, s)
 		if (rc == E_OK)
 			rc = prepare(in, s, e);
+	sites_leave_out_unsealed(in);
+	INSTALL_EACH_SITE(in, s)
+		if (rc == E_OK && s->has_chart && !in->planning)
+			check_node_rights(in, s);
 	INSTALL_EACH_SITE(in, s)
 		if (rc == E_OK && s->has_chart && !in->halted &&
 		    !is_admitted(in, s))

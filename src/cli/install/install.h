@@ -44,6 +44,7 @@ struct site {
 	bool has_mesh;
 	bool restarted; /* this run has changed the pod of a node that ran */
 	bool held; /* its rendered values stay, because the file lacks some */
+	bool unsealed; /* it has no seal key, and may not get one */
 };
 
 struct install {
@@ -54,6 +55,7 @@ struct install {
 	bool dry, prune;
 	const char *readmit; /* the cluster of --readmit; or NULL */
 	bool keeps_block;    /* it still has a signing key that a thief had */
+	bool returns;        /* it was blocked or stolen when the run began */
 	bool planning;       /* this dry pass precedes the real one */
 	/* Of the nodes with the chart, but for clusters that cannot be read. */
 	struct site sites[DOMAIN_NODES_MAX];
@@ -114,6 +116,8 @@ enum code site_open(
 /* As site_open(), for all.  While the log can be read, a cluster that cannot is
  * reported, and leaves in->sites. */
 enum code sites_open(struct install *in, struct err *e) MUST_CHECK;
+/* A thief who deletes a seal key must not keep the rest from being applied. */
+void sites_leave_out_unsealed(struct install *in);
 /* Sets *may, or says why `what` is not written there: the cluster is blocked
  * or was stolen, and is not readmitted; its node is suspended; or the log
  * cannot be read. */
@@ -159,13 +163,20 @@ bool install_readmits(const struct install *in, struct span cluster);
 enum code readmit_check(const struct install *in, struct err *e) MUST_CHECK;
 /* Gives the last row this command with that option. */
 void readmit_offer(struct install *in, const char *cluster);
-/* Sets *is_new, or halts and asks to delete the seal key that the thief had. */
+/* The cluster's last node, if the log shows that it was removed; or NULL. */
+const struct ca_node *readmit_former(struct install *in, const struct site *s);
+/* After a theft, notes in the operator directory that this run has created the
+ * cluster's seal key. */
+enum code readmit_note_seal_key(
+    struct install *in, const struct site *s, struct err *e) MUST_CHECK;
+/* Sets *is_new, or halts and asks to delete a seal key that a thief may know.
+ */
 enum code readmit_check_seal_key(struct install *in, const struct site *s,
-    const struct ca_node *former, bool *is_new, struct err *e) MUST_CHECK;
+    bool *is_new, struct err *e) MUST_CHECK;
 /* Sets *is if this run is to lift a block, and then *lift. */
 enum code readmit_find_lift(struct install *in, struct ca_admin *lift, bool *is,
     struct err *e) MUST_CHECK;
-/* Says what is left to do, if the log shows that the block is gone. */
+/* Says what is left to do, if the log shows that the cluster is back. */
 enum code readmit_tell_back(struct install *in, struct err *e) MUST_CHECK;
 /* Warns if the thief may still create tokens.  Without a second signer, nobody
  * would read that in time, so the cluster then stays blocked in this run. */

@@ -3,14 +3,13 @@
  * show that a thief has left it, so only that option says so. */
 #include <string.h>
 
-#include "base/text.h"
-#include "ca/model/heirs.h"
+#include "base/fs.h"
 #include "cli/answers/block_row.h"
 #include "cli/approval/thief_keys.h"
 #include "cli/change/change.h"
+#include "cli/domain/distrust.h"
 #include "cli/install/install.h"
 #include "cli/install/objects.h"
-#include "cli/session/audit.h"
 #include "cli/term/shell_word.h"
 
 bool install_readmits(const struct install *in, struct span cluster)
@@ -50,65 +49,112 @@ void readmit_offer(struct install *in, const char *cluster)
 	in->next_is_apply = had_next;
 }
 
-static enum code was_stolen(
-    struct install *in, const struct ca_node *former, bool *was, struct err *e)
+static enum code read_block(struct install *in, const char *cluster,
+    struct ca_admin *lift, bool *blocked, struct err *e)
 {
+	struct block_row block;
+	json_t *blocks;
+	enum code rc = session_get(
+	    in->s, "/v1/blocks?consistency=linearizable", &blocks, e);
+
+	*lift = (struct ca_admin){.kind = CA_ADMIN_LIFT_BLOCK,
+	    .u.revoke = {.by = CA_REVOKE_CLUSTER, .what = span_str(cluster)}};
+	*blocked =
+	    rc == E_OK && block_row_find(blocks, &lift->u.revoke, &block);
+	if (*blocked)
+		lift->u.revoke.block_index = block.index;
+	return rc;
+}
+
+/* ---- The seal key ---- */
+
+const struct ca_node *readmit_former(struct install *in, const struct site *s)
+{
+	const struct ca_node *member;
+	const struct ca_view *v;
+
+	return in->s != NULL && session_seen(in->s, &v, NULL) == E_OK &&
+		       (member = domain_member(v, s->n->name)) != NULL &&
+		       member->removed
+		   ? member
+		   : NULL;
+}
+
+/* Sets *node to the cluster's former node if a thief had its seal key, or 0. */
+static enum code find_stolen(
+    struct install *in, const struct site *s, uint64_t *node, struct err *e)
+{
+	const struct ca_node *former = readmit_former(in, s);
+	const uint64_t id = former != NULL ? former->id : 0;
 	const struct node_status *st;
-	enum code rc = session_status(in->s, &st, e);
+	enum code rc = id != 0 ? session_status(in->s, &st, e) : E_OK;
 
-	*was = rc == E_OK &&
-	       (install_readmits(in, former->cluster) ||
-		   node_status_member(st, former->id)->suspended.yes ||
-		   node_status_owed(st,
-		       (struct owed){OWED_EXPOSED_NODE, former->id}) != NULL);
+	*node = rc == E_OK && id != 0 &&
+			(install_readmits(in, span_str(s->n->name)) ||
+			    node_status_member(st, id)->suspended.yes ||
+			    node_status_owed(st,
+				(struct owed){OWED_EXPOSED_NODE, id}) != NULL)
+		    ? id
+		    : 0;
 	return rc;
 }
 
-static bool removes(const struct ca_envelope *env, const void *node)
+/* A thief who knows the seal key could open the next node's key copies, and may
+ * know any but one that was created since the cluster is ours again.  The note
+ * names that Secret, and is void after another block or another stolen node.
+ * It stays empty if there is no theft, or no such Secret. */
+static enum code make_note(struct install *in, const struct site *s,
+    char path[PATH_MAX], struct buf *note, struct err *e)
 {
-	for (size_t i = 0; i < env->commands_n; i++)
-		if (ca_removed_by(&env->commands[i]) == *(const uint64_t *)node)
-			return true;
-	return false;
-}
+	static const char *const words[] = {"secret", OBJECTS_SEAL_SECRET,
+	    "--output=jsonpath={.metadata.uid}", NULL};
+	char name[CA_NAME_MAX + 16];
+	struct ca_admin lift;
+	uint64_t node;
+	bool blocked;
+	enum code rc = find_stolen(in, s, &node, e);
 
-static enum code removal_time(
-    struct session *s, uint64_t node, char out[32], struct err *e)
-{
-	struct ca_trust_entry t;
-	uint64_t index;
-	enum code rc = find_trust_entry(s, removes, &node, &index, e);
-
-	if (rc == E_OK && (rc = ca_trust_next(ca_replay_state(s->trust),
-			       index - 1, &t, e)) == E_OK)
-		time_text_s(out, t.time_ms / 1000);
-	return rc;
-}
-
-/* A thief who has the former seal key could open the next node's key copies.  A
- * stolen node may be scaled to zero. */
-enum code readmit_check_seal_key(struct install *in, const struct site *s,
-    const struct ca_node *former, bool *is_new, struct err *e)
-{
-	json_auto_t *secret = NULL;
-	char removed[32];
-	bool stolen = false;
-	enum code rc = was_stolen(in, former, &stolen, e);
-
-	*is_new = true;
-	if (!stolen ||
-	    (rc = removal_time(in->s, former->id, removed, e)) != E_OK)
+	if (rc != E_OK || node == 0 ||
+	    (rc = kubectl_read(&s->kubectl, words, note, e)) != E_OK ||
+	    note->len == 0 ||
+	    (rc = read_block(in, s->n->name, &lift, &blocked, e)) != E_OK)
 		return rc;
-	rc =
-	    kubectl_get(&s->kubectl, "secret", OBJECTS_SEAL_SECRET, &secret, e);
-	if (rc != E_OK)
-		return rc == E_NOTFOUND ? E_OK : rc;
-	if (strcmp(kube_object_read(secret).meta.created, removed) > 0)
-		return E_OK;
-	*is_new = false;
+	buf_printf(note, " node %llu block %llu\n", (unsigned long long)node,
+	    (unsigned long long)lift.u.revoke.block_index);
+	(void)snprintf(name, sizeof(name), "new-seal-%s", s->n->name);
+	rc = buf_check(note, e);
+	return rc == E_OK ? fs_join(path, PATH_MAX, in->s->dir, name, e) : rc;
+}
+
+enum code readmit_note_seal_key(
+    struct install *in, const struct site *s, struct err *e)
+{
+	CLEANUP(buf_free) struct buf note = {0};
+	char path[PATH_MAX];
+	enum code rc = make_note(in, s, path, &note, e);
+
+	return rc == E_OK && note.len > 0
+		   ? fs_write(path, buf_span(&note), 0600, e)
+		   : rc;
+}
+
+/* A stolen node may be scaled to zero. */
+enum code readmit_check_seal_key(
+    struct install *in, const struct site *s, bool *is_new, struct err *e)
+{
+	CLEANUP(buf_free) struct buf note = {0}, kept = {0};
+	char path[PATH_MAX];
+	enum code rc = make_note(in, s, path, &note, e);
+
+	*is_new =
+	    rc == E_OK &&
+	    (note.len == 0 || (fs_read(path, note.len, &kept, NULL) == E_OK &&
+				  span_eq(buf_span(&kept), buf_span(&note))));
+	if (rc != E_OK || *is_new)
+		return rc;
 	install_say(in, STEP_ASK,
-	    "%s still has the former node's seal key, which a thief may have. "
-	    "Delete that and the node's volume, and let a blank node start",
+	    "%s has a seal key that a thief may know. Delete that and the "
+	    "node's volume, and the next run creates another",
 	    s->n->name);
 	install_next(in,
 	    "kubectl --context %s --namespace " DOMAIN_NAMESPACE
@@ -120,54 +166,29 @@ enum code readmit_check_seal_key(struct install *in, const struct site *s,
 	return E_OK;
 }
 
-static enum code read_block(
-    struct install *in, struct ca_admin *lift, bool *blocked, struct err *e)
-{
-	struct block_row block;
-	json_t *blocks;
-	enum code rc = session_get(
-	    in->s, "/v1/blocks?consistency=linearizable", &blocks, e);
+/* ---- The block ---- */
 
-	*lift = (struct ca_admin){.kind = CA_ADMIN_LIFT_BLOCK,
-	    .u.revoke = {
-		.by = CA_REVOKE_CLUSTER, .what = span_str(in->readmit)}};
-	*blocked =
-	    rc == E_OK && block_row_find(blocks, &lift->u.revoke, &block);
-	if (*blocked)
-		lift->u.revoke.block_index = block.index;
-	return rc;
-}
-
-/* *n stays NULL unless the cluster of --readmit is blocked. */
-static enum code find_block(struct install *in, struct ca_admin *lift,
-    const struct domain_node **n, struct err *e)
+/* The node of --readmit; NULL if this run leaves its cluster as it is. */
+static const struct domain_node *named(const struct install *in)
 {
-	const struct domain_node *named =
+	const struct domain_node *n =
 	    in->readmit != NULL ? domain_node(in->f, span_str(in->readmit))
 				: NULL;
-	bool blocked;
-	enum code rc;
 
-	*n = NULL;
-	if (named == NULL || named->unread || in->halted || in->keeps_block)
-		return E_OK;
-	rc = read_block(in, lift, &blocked, e);
-	if (blocked)
-		*n = named;
-	return rc;
+	return n == NULL || n->unread || in->halted || in->keeps_block ? NULL
+								       : n;
 }
 
 enum code readmit_tell_back(struct install *in, struct err *e)
 {
-	struct ca_admin lift;
-	bool blocked;
-	enum code rc = read_block(in, &lift, &blocked, e);
+	enum distrust is;
+	enum code rc = distrust_find(in->s, in->readmit, &is, e);
 
-	if (rc == E_OK && !blocked)
+	if (rc == E_OK && is == DISTRUST_NONE)
 		(void)fprintf(in->a->err,
 		    "Cluster %s is back. Restart its pods that are in the "
 		    "mesh, because proxies refuse their certificates from "
-		    "before the block.\n",
+		    "before its return.\n",
 		    in->readmit);
 	return rc;
 }
@@ -175,11 +196,14 @@ enum code readmit_tell_back(struct install *in, struct err *e)
 enum code readmit_find_lift(
     struct install *in, struct ca_admin *lift, bool *is, struct err *e)
 {
-	const struct domain_node *n;
-	enum code rc = find_block(in, lift, &n, e);
+	const struct domain_node *n = named(in);
+	enum code rc;
 
 	*is = false;
-	return rc == E_OK && n != NULL
+	if (n == NULL)
+		return E_OK;
+	rc = read_block(in, n->name, lift, is, e);
+	return rc == E_OK && *is
 		   ? site_may_get_secret(in, n, "its block lifted", is, e)
 		   : rc;
 }
@@ -187,17 +211,27 @@ enum code readmit_find_lift(
 enum code readmit_review(struct install *in, bool *warned, struct err *e)
 {
 	CLEANUP(buf_free) struct buf warning = {0};
-	const struct domain_node *n;
+	const struct domain_node *n = named(in);
+	enum distrust is;
 	struct ca_admin lift;
-	enum code rc = find_block(in, &lift, &n, e);
+	bool blocked;
+	enum code rc;
 
 	*warned = false;
-	if (rc == E_OK && n != NULL)
-		rc = thief_keys_warn(
-		    &warning, in->s, &lift.u.revoke, n->context, e);
+	if (n == NULL)
+		return E_OK;
+	if ((rc = distrust_find(in->s, n->name, &is, e)) != E_OK ||
+	    (rc = read_block(in, n->name, &lift, &blocked, e)) != E_OK)
+		return rc;
+	in->returns = is != DISTRUST_NONE;
+	rc = blocked ? thief_keys_warn(
+			   &warning, in->s, &lift.u.revoke, n->context, e)
+		     : thief_keys_warn_unblocked(
+			   &warning, in->s, n->name, n->context, e);
 	if (rc != E_OK || warning.len == 0)
 		return rc;
-	*warned = session_needs_approval(in->s, lift.kind);
+	/* Without a block, the thief may have had only the node. */
+	*warned = !blocked || session_needs_approval(in->s, lift.kind);
 	if (*warned) {
 		install_cost(in, "Warning: %.*s", SPAN_ARG(warning));
 		return E_OK;

@@ -90,11 +90,10 @@ enum code site_open(struct install *in, struct site *s, struct err *e)
 	    in->f->trust_domain, s->n->name);
 }
 
-static void leave_out(struct install *in, struct site *s, const char *why)
+static void leave_out(struct install *in, struct site *s)
 {
 	struct domain_file *f = in->f;
 
-	install_say(in, STEP_BLOCKED, "%s", why);
 	f->nodes[s->n - f->nodes].unread = true;
 	f->backup.unread |=
 	    f->backup.node != NULL && strcmp(f->backup.node, s->n->name) == 0;
@@ -109,14 +108,25 @@ enum code sites_open(struct install *in, struct err *e)
 		struct err why = {0};
 		enum code rc = site_open(in, &in->sites[i], &why);
 
-		if (rc == E_OK)
+		if (rc == E_OK) {
 			i++;
-		else if (rc == E_UNAVAILABLE && in->s != NULL)
-			leave_out(in, &in->sites[i], why.text);
-		else
+			continue;
+		}
+		if (rc != E_UNAVAILABLE || in->s == NULL)
 			return err_copy(e, rc, &why);
+		install_say(in, STEP_BLOCKED, "%s", why.text);
+		leave_out(in, &in->sites[i]);
 	}
 	return E_OK;
+}
+
+void sites_leave_out_unsealed(struct install *in)
+{
+	for (size_t i = in->sites_n; i-- > 0;)
+		if (in->sites[i].unsealed && in->s != NULL)
+			leave_out(in, &in->sites[i]);
+		else
+			in->halted |= in->sites[i].unsealed;
 }
 
 enum code site_may_get_secret(struct install *in, const struct domain_node *n,

@@ -264,13 +264,15 @@ enum code kubectl_annotate(const struct kubectl *k, const char *kind,
 /* ---- Authorization ---- */
 
 /* No binding names this account, so it has only what every pod has. */
-static char *review_of(const char *ns, const char *right)
+#define ANY_POD "system:serviceaccount:quorate-rbac-check:any-pod"
+
+/* ns: empty for all namespaces. */
+static char *review_of(const char *user, const char *ns, const char *right)
 {
 	json_auto_t *review = json_pack("{s:s, s:s, s:{s:s, s:[s, s], "
 					"s:{s:s, s:s, s:s}}}",
 	    "apiVersion", "authorization.k8s.io/v1", "kind",
-	    "SubjectAccessReview", "spec", "user",
-	    "system:serviceaccount:quorate-rbac-check:any-pod", "groups",
+	    "SubjectAccessReview", "spec", "user", user, "groups",
 	    "system:serviceaccounts", "system:authenticated",
 	    "resourceAttributes", "verb", right, "resource", "secrets",
 	    "namespace", ns);
@@ -279,15 +281,15 @@ static char *review_of(const char *ns, const char *right)
 	return text;
 }
 
-static enum kubectl_access check_right(
-    const struct kubectl *k, const char *right, struct err *why)
+static enum kubectl_access check_right(const struct kubectl *k,
+    const char *user, const char *ns, const char *right, struct err *why)
 {
 	/* To validate it, kubectl would need to list the CRDs. */
 	const char *verb[] = {"create", "--filename=-", FOR_REAL,
 	    "--save-config=false", "--validate=false",
 	    "--output=jsonpath={.status.allowed}", NULL};
 	enum kubectl_access access = ACCESS_UNKNOWN;
-	char *review = review_of(k->ns, right);
+	char *review = review_of(user, ns, right);
 	CLEANUP(buf_free) struct buf said = {0};
 	CLEANUP(kubectl_process_free)
 	struct kubectl_process p = {
@@ -317,11 +319,23 @@ static enum kubectl_access check_right(
 enum kubectl_access kubectl_check_access(
     const struct kubectl *k, struct err *why)
 {
-	enum kubectl_access access = check_right(k, "get", why);
+	enum kubectl_access access = check_right(k, ANY_POD, k->ns, "get", why);
 
 	if (access == ACCESS_CLOSED)
-		access = check_right(k, "list", why);
-	return access == ACCESS_CLOSED ? check_right(k, "watch", why) : access;
+		access = check_right(k, ANY_POD, k->ns, "list", why);
+	return access == ACCESS_CLOSED
+		   ? check_right(k, ANY_POD, k->ns, "watch", why)
+		   : access;
+}
+
+enum kubectl_access kubectl_check_account(
+    const struct kubectl *k, const char *account)
+{
+	char user[256];
+
+	(void)snprintf(
+	    user, sizeof(user), "system:serviceaccount:%s:%s", k->ns, account);
+	return check_right(k, user, "", "get", &(struct err){0});
 }
 
 /* ---- Programs in a pod ---- */
