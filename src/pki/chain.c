@@ -110,7 +110,7 @@ static struct span imported_above(const struct ca_bundle *b, struct span cert)
 {
 	for (size_t i = 0; b->of == CA_BUNDLE_OTHERS && i < b->certs_n; i++)
 		if (pki_names_issuer(cert, b->certs[i]) &&
-		    !pki_names_issuer(b->certs[i], b->certs[i]))
+		    !pki_names_itself(b->certs[i]))
 			return b->certs[i];
 	return SPAN_EMPTY;
 }

@@ -153,8 +153,7 @@ static json_t *others_json(const struct ca_view *v)
 		for (size_t k = is_rotation(b) ? 1 : 0; k < b->certs_n; k++)
 			json_array_append_new(list,
 			    row_json(role, b->trust_domain, b->certs[k],
-				pki_names_issuer(b->certs[k], b->certs[k]),
-				true));
+				pki_names_itself(b->certs[k]), true));
 	}
 	return list;
 }

@@ -123,6 +123,14 @@ bool pki_names_issuer(struct span cert, struct span ca_cert)
 		   span_eq(c.authority_key_id, by.subject_key_id));
 }
 
+bool pki_names_itself(struct span cert)
+{
+	struct foreign_cert c;
+
+	return foreign_cert_read(cert, &c) && span_eq(c.issuer, c.subject) &&
+	       (c.authority_key_id.len == 0 || pki_names_issuer(cert, cert));
+}
+
 uint64_t pki_not_after_s(struct span cert)
 {
 	struct foreign_cert c;

@@ -14,6 +14,9 @@ bool pki_upstream_crl_says(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out);
 bool pki_names_issuer(struct span cert, struct span ca_cert);
 
+/* As a root does, which may omit the authority key identifier (RFC 5280,
+ * 4.2.1.1). */
+bool pki_names_itself(struct span cert);
 /* Of any CA's certificate; 0: it is malformed. */
 uint64_t pki_not_after_s(struct span cert);
 

@@ -394,7 +394,7 @@ new_root() { # name
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
 		-keyout "$T/$1.key" -subj "/O=$1" -days 30 -out "$T/$1.pem" \
 		-addext basicConstraints=critical,CA:TRUE \
-		-addext subjectKeyIdentifier=hash -addext authorityKeyIdentifier=keyid:always \
+		-addext subjectKeyIdentifier=hash -addext authorityKeyIdentifier=none \
 		-addext keyUsage=critical,keyCertSign,cRLSign 2>/dev/null
 }
 must "roots of others" new_root older
