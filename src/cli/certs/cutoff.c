@@ -190,13 +190,18 @@ static bool loses_trust(const struct foresight *f, const struct ca_issuer *is)
 	return distrust_of(f->is, is->key_id) > distrust_of(f->was, is->key_id);
 }
 
-/* The log also takes the descendants of an issuer that is ended again. */
+/* The log also takes the descendants of an issuer that is ended again.  Level
+ * 10 renews none of an issuer that was ended before it. */
 static bool is_ended(const struct ending *end, const struct ca_issuer *is)
 {
 	for (size_t i = 0; i < end->n; i++)
 		if (descent_ends_at(end->f->is, &end->commands[i], is))
 			return true;
-	return loses_trust(end->f, is);
+	return loses_trust(end->f, is) ||
+	       (end->f->was->level < CA_LEVEL_1_4 &&
+		   end->commands->kind == CA_ADMIN_SET_LEVEL &&
+		   end->commands->u.set_level.level >= CA_LEVEL_1_4 &&
+		   distrust_of(end->f->was, is->key_id) > 0);
 }
 
 static bool is_older(const struct cert_row *cert, uint64_t than_ms)
@@ -545,8 +550,10 @@ static enum code count_stopped(struct cutoff *out, struct foresight *f,
 	    (!ca_changes_trust(commands->kind) &&
 		commands->kind != CA_ADMIN_SUSPEND))
 		return rc;
-	if ((rc = foresight_make(f, s, commands, n, o->decided_on, e)) !=
-		E_OK ||
+	/* A level cannot be foreseen without the members' confirmations. */
+	if ((rc = foresight_make(f, s, commands,
+		 commands->kind == CA_ADMIN_SET_LEVEL ? 0 : n, o->decided_on,
+		 e)) != E_OK ||
 	    (rc = count_roots(out, s, f, e)) != E_OK)
 		return rc;
 	return count_issuers(out, s, &(struct ending){f, commands, n}, e);

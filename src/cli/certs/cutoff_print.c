@@ -169,11 +169,31 @@ static void print_descendants(
 		    (unsigned long long)d->unlisted);
 }
 
+static void print_unrenewed(FILE *f, const struct cutoff *c, bool all)
+{
+	if (c->descendants.certs > 0) {
+		(void)fputs("Warning: certificates that descend from a revoked "
+			    "or suspended issuer are not renewed at level 10. "
+			    "These holders must enroll again: ",
+		    f);
+		print_holders(f, c->descendants.holders, all);
+		(void)fputs(".\n", f);
+	}
+	if (c->partial)
+		(void)fputs("Warning: not all certificates were read, so it is "
+			    "not known who must enroll again at level 10.\n",
+		    f);
+}
+
 void cutoff_print(FILE *f, struct session *s, const struct cutoff *c,
     const struct ca_admin *command)
 {
 	bool one = c->replaced == 1;
 
+	if (command->kind == CA_ADMIN_SET_LEVEL) {
+		print_unrenewed(f, c, cli_flag(s->args, "--verbose"));
+		return;
+	}
 	if (json_object_size(c->holders) > 0 || c->partial ||
 	    (c->replaced == 0 && !c->delegated))
 		print_result(f, s, c, command);

@@ -1,4 +1,5 @@
 /* upgrade.c -- quorate upgrade: the feature level, and who blocks the next. */
+#include "cli/certs/cutoff.h"
 #include "cli/change/change.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -192,9 +193,19 @@ static enum code print_next(FILE *f, const struct report *r, struct err *e)
 	return rc;
 }
 
+/* Writes the session's command, and warns of what it would cost. */
+static void stage_level(struct session *s, uint32_t level)
+{
+	s->change->commands[0].kind = CA_ADMIN_SET_LEVEL;
+	s->change->commands[0].u.set_level =
+	    (struct ca_level){level, span_str(ca_level_release(level))};
+	cutoff_tell(s->err, s, s->change->commands, 1);
+}
+
 static enum code run_status(struct cli_args *a, struct err *e)
 {
 	json_auto_t *members = json_array();
+	const struct ca_view *v;
 	struct session *s;
 	struct report r;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
@@ -212,6 +223,9 @@ static enum code run_status(struct cli_args *a, struct err *e)
 	fprintf(a->out, "Feature level %u is active.\n\n", r.level);
 	output_table(a->out, members, columns);
 	fputc('\n', a->out);
+	if (r.next >= CA_LEVEL_1_4 && r.blocking == 0 &&
+	    session_trust(s, &v, NULL) == E_OK)
+		stage_level(s, r.next);
 	return print_next(a->out, &r, e);
 }
 
@@ -273,11 +287,10 @@ static enum code run_finalize(struct cli_args *a, struct err *e)
 		return rc;
 	if (v->level >= level)
 		return print_finalized(a, v->level, 0, e);
-	s->change->commands[0].kind = CA_ADMIN_SET_LEVEL;
-	s->change->commands[0].u.set_level =
-	    (struct ca_level){level, span_str(ca_level_release(level))};
-	if ((rc = check_members(s, level, e)) == E_OK)
-		rc = session_submit(s, s->change->commands, 1, LOOK, &index, e);
+	if ((rc = check_members(s, level, e)) != E_OK)
+		return rc;
+	stage_level(s, level);
+	rc = session_submit(s, s->change->commands, 1, LOOK, &index, e);
 	return rc == E_OK ? print_finalized(a, level, index, e) : rc;
 }
 

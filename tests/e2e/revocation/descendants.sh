@@ -38,7 +38,8 @@ must "west's issuers are revoked" q issuer revoke west "${phrase[@]}"
 expect 1 "only once" 'no issuer west that can still be revoked' q issuer revoke west "${phrase[@]}"
 check "its own certificate is refused" wait_for 20 is_on_crl old
 check "the renewals stay, as it said" accepts east old-twice
-must "the upgrade is finalized" wait_for 20 q_all upgrade finalize
+expect 0 "the upgrade's status says whom it will cut off" 'are not renewed at level 10.*shop/old' q_all upgrade status
+must "the upgrade is finalized, with that warning" wait_for 20 eval 'q_all upgrade finalize 2>&1 | grep "are not renewed at level 10.*shop/old"'
 check "they are not renewed any more" not renew again old-twice east
 must "the revoked issuer still has its name" q revoke --issuer west
 check "which finds them" wait_for 20 is_on_crl old-twice
