@@ -17,7 +17,8 @@
 struct deny_row {
 	struct deny_history history;
 	uint64_t needless_ms; /* since when CRLs cover it, monotonic; or 0 */
-	bool lifted_offline;  /* its rule may have gone before the merge */
+	uint64_t needless_unix_ms; /* the same, for people */
+	bool lifted_offline;       /* its rule may have gone before the merge */
 };
 
 /* Each of the functions that return bool fails only for lack of memory. */
@@ -322,8 +323,10 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 
 	if (need == DENY_NEEDED || exposed)
 		row->needless_ms = 0;
-	else if (need == DENY_NEEDLESS && row->needless_ms == 0)
+	else if (need == DENY_NEEDLESS && row->needless_ms == 0) {
 		row->needless_ms = now_ms;
+		row->needless_unix_ms = clock_unix_ms();
+	}
 	if (json_object_get(v->standing, rule) != NULL)
 		return need != DENY_NEEDED || waits->removed == 0 ||
 		       set_add(&v->after_lift, rule,
@@ -346,8 +349,11 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 		    &v->held, rule, held_for(n, waits, &row->history));
 	if (now_ms - row->needless_ms < n->view->policy.issuer_settle_ms)
 		return set_add(&v->held, rule,
-		    json_pack("{s:s}", "why",
-			"proxies may not have loaded the CRLs yet"));
+		    json_pack("{s:o, s:s}", "until",
+			json_time_s((row->needless_unix_ms +
+					n->view->policy.issuer_settle_ms) /
+				    1000),
+			"why", "proxies may not have loaded the CRLs yet"));
 	return set_add(&v->released, rule, json_true());
 }
 

@@ -66,7 +66,7 @@ must "the test workloads start" types 'kind: Namespace' 's|image: busybox|image:
 must "the client is served" wait_for 120 client_prints hello
 expect 4 "it is blocked" 'a deny rule refuses' types --comment
 check "and refused" wait_for 30 client_prints '403 Forbidden'
-must "the block is lifted" types --lift
+expect 0 "the block is lifted, and the command says when the rule goes" 'deny rule.* until 20' types --lift
 check "and the client is served again, within the two minutes of issuer-settle" wait_for 150 client_prints hello
 expect 0 "the plan has the remaining steps" 'root import' types 'migrate plan'
 must "everything is removed" types 'helm uninstall'
