@@ -149,6 +149,34 @@ static void add_revoke_steps(
 	}
 }
 
+static bool is_suspended(const struct lost *l, const struct ca_node *n)
+{
+	for (size_t i = 0; i < json_array_size(l->facts.suspended_nodes); i++)
+		if (volume_node_at(l->facts.suspended_nodes, i) == n->id)
+			return true;
+	return false;
+}
+
+/* No operator directory knows of a suspension, and only a node with an issuer
+ * that is not revoked can get one. */
+static void add_suspend_step(const struct lost *l, const struct ca_node *n,
+    json_t *steps, struct buf *text)
+{
+	char name[CA_NAME_MAX + 1];
+
+	if (l->recovery.view->level < CA_LEVEL_1_3 || is_suspended(l, n) ||
+	    !alone_removes(n, l->recovery.node) ||
+	    !span_copy(name, sizeof(name), n->cluster))
+		return;
+	buf_printf(text,
+	    "This log has no suspension of node %llu. If it was stolen, first "
+	    "run: ",
+	    (unsigned long long)n->id);
+	mesh_command(text, "quorate issuer suspend %q", name);
+	buf_printf(text, " --node %llu --yes", (unsigned long long)n->id);
+	add_step(steps, text);
+}
+
 /* One step for each node, because it has several issuers. */
 static void add_node_revoke_steps(
     const struct lost *l, json_t *steps, struct buf *text)
@@ -162,14 +190,16 @@ static void add_node_revoke_steps(
 			if (v->issuers[i].node != n->id ||
 			    !comes_back(l, &v->issuers[i]))
 				continue;
-			if (text->len == 0)
+			if (text->len == 0) {
+				add_suspend_step(l, n, steps, text);
 				buf_printf(text,
 				    "Issuers of node %llu (%.*s) were revoked, "
 				    "and are trusted again until you run: ",
 				    (unsigned long long)n->id,
 				    SPAN_ARG(n->cluster));
-			else
+			} else {
 				buf_add_str(text, "; ");
+			}
 			hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
 			buf_printf(text, "quorate issuer revoke %s", key_id);
 		}
@@ -234,10 +264,7 @@ static bool keeps_journal(const struct lost *l)
 
 static bool may_be_stolen(const struct lost *l, const struct ca_node *n)
 {
-	for (size_t i = 0; i < json_array_size(l->facts.suspended_nodes); i++)
-		if (volume_node_at(l->facts.suspended_nodes, i) == n->id)
-			return true;
-	return l->issuers_revoked > 0;
+	return is_suspended(l, n) || l->issuers_revoked > 0;
 }
 
 static bool removes_any(const struct lost *l, bool stolen)
@@ -282,9 +309,10 @@ static void add_data_steps(
 		buf_add_str(text,
 		    "If the removed nodes were stolen, never use their data "
 		    "or seal keys again, and do not give their clusters a node "
-		    "yet. After a suspension, quorate status lists the "
-		    "remaining "
-		    "steps, which end with a rotation of the root "
+		    "yet. If the log has their suspension, quorate status "
+		    "lists "
+		    "the remaining steps, which end with a rotation of the "
+		    "root "
 		    "(docs/runbooks/compromised-node.md).");
 		add_step(steps, text);
 		if (!removes_any(l, false))

@@ -29,19 +29,13 @@ static enum code note_suspension(
 
 /* A suspension without a quorum is only in the journal.  The list only shapes
  * advice, so an unreadable journal does not stop the recovery. */
-static void add_suspensions(
-    json_t *facts, const char *dir, const struct ca_view *v)
+static void add_suspensions(json_t *facts, const char *dir)
 {
-	json_t *ids = json_array();
 	bool damaged = false;
-	enum code rc;
+	enum code rc = journal_copy_walk(dir, note_suspension,
+	    json_object_get(facts, "suspended_nodes"), &damaged,
+	    &(struct err){0});
 
-	for (size_t i = 0; i < v->suspended.n; i++)
-		(void)json_array_append_new(
-		    ids, json_u64(v->suspended.v[i].node));
-	rc = journal_copy_walk(
-	    dir, note_suspension, ids, &damaged, &(struct err){0});
-	json_set(facts, "suspended_nodes", ids);
 	/* The last two mean that there is no journal, or an empty one. */
 	json_set(facts, "suspensions_known",
 	    json_boolean(
@@ -58,7 +52,7 @@ static enum code open_voter(struct offline *node, const char *dir,
 	if (rc != E_OK || (rc = offline_open(node, folder, e)) != E_OK ||
 	    (rc = offline_describe(node, v, facts, e)) != E_OK)
 		return rc;
-	add_suspensions(*facts, dir, *v);
+	add_suspensions(*facts, dir);
 	self = ca_view_node(*v, node->id.node_id);
 	if (self == NULL || self->removed || self->member != CA_MEMBER_VOTER)
 		return err_set(e, E_DENIED,

@@ -235,6 +235,16 @@ static json_t *recovery_copies(const struct ca_view *v)
 	return o;
 }
 
+static json_t *suspended_nodes(const struct ca_view *v)
+{
+	json_t *ids = json_array();
+
+	for (size_t i = 0; i < v->suspended.n; i++)
+		(void)json_array_append_new(
+		    ids, json_u64(v->suspended.v[i].node));
+	return ids;
+}
+
 enum code offline_describe(
     struct offline *o, struct ca_view **view, json_t **facts, struct err *e)
 {
@@ -252,6 +262,7 @@ enum code offline_describe(
 	json_set(*facts, "last_time_ms", json_u64(o->tail.time_ms));
 	json_set(*facts, "suspended",
 	    json_boolean(ca_is_suspended(ca_who(*view, o->id.node_id))));
+	json_set(*facts, "suspended_nodes", suspended_nodes(*view));
 	json_set(*facts, "holds", held_keys(*view, o->id.node_id));
 	json_set(*facts, "copies", recovery_copies(*view));
 	return json_failed(*facts) ? err_nomem(e) : E_OK;
