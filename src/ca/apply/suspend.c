@@ -39,6 +39,13 @@ bool ca_node_can_pass(const struct ca_view *v, uint64_t node, uint64_t now_s)
 	return false;
 }
 
+bool ca_suspension_is_final(
+    const struct ca_view *v, uint64_t node, uint64_t now_s)
+{
+	return !ca_has_right(ca_who(v, node), CA_IS_MEMBER) &&
+	       !ca_node_can_pass(v, node, now_s);
+}
+
 /* ---- Commands ---- */
 
 enum code suspend_put(struct ca *ca, struct suspensions *all, struct err *e)
@@ -140,6 +147,10 @@ enum code suspend_lift(struct ca *ca, const struct ca_view *v,
 			    "requested; review that with `quorate audit` "
 			    "before "
 			    "you request another",
+			    (unsigned long long)one->node);
+		if (v->level >= CA_LEVEL_1_4 &&
+		    ca_suspension_is_final(v, one->node, ca_time_ms(ca) / 1000))
+			return refuse(out, CA_CONFLICT, SUSPENSION_IS_FINAL,
 			    (unsigned long long)one->node);
 		suspensions_remove(&all, s->nodes[i]);
 	}

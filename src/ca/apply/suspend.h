@@ -18,6 +18,12 @@ bool ca_issuer_needs_void_crl(
     const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s);
 /* Has the node such an issuer?  Its suspension ends with the last of them. */
 bool ca_node_can_pass(const struct ca_view *v, uint64_t node, uint64_t now_s);
+/* Then a lift could only make the log forget that its cluster was stolen. */
+bool ca_suspension_is_final(
+    const struct ca_view *v, uint64_t node, uint64_t now_s);
+#define SUSPENSION_IS_FINAL                                                    \
+	"node %llu was removed, and its issuers are revoked or have expired, " \
+	"so its suspension is final; give its cluster a new node"
 
 /* Only for src/ca.  The first refuses what no later state could accept. */
 bool suspend_check(

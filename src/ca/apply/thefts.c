@@ -106,6 +106,7 @@ static bool has_delegated_issuer(
 
 /* An istiod's token reads the other clusters' Secrets, and so their seal keys.
  * Only a cluster that the log shows to be a remote is taken to have had none.
+ * A removed node counts, because the theft is older than the suspension.
  */
 static enum code list_exposed(const struct ca *ca, const struct ca_view *v,
     const struct ca_node *stolen, struct theft *t, struct err *e)
@@ -117,7 +118,9 @@ static enum code list_exposed(const struct ca *ca, const struct ca_view *v,
 	if (rc != E_OK || (seen.elsewhere && !seen.there))
 		return rc;
 	for (size_t i = 0; i < v->nodes_n && n < CA_LIST_MAX; i++)
-		if (ca_node_has_doors(&v->nodes[i]) &&
+		if ((ca_node_has_doors(&v->nodes[i]) ||
+			ca_node_can_pass(
+			    v, v->nodes[i].id, t->time_ms / 1000)) &&
 		    v->nodes[i].id != stolen->id)
 			t->exposed[n++] = v->nodes[i].id;
 	return E_OK;
@@ -223,9 +226,7 @@ enum code thefts_lift(struct ca *ca, const struct ca_view *v,
 
 		for (size_t i = 0; i < c->n; i++)
 			lifted |= c->nodes[i] == t.node;
-		if (!lifted ||
-		    (!ca_has_right(ca_who(v, t.node), CA_IS_MEMBER) &&
-			!ca_node_can_pass(v, t.node, ca_time_ms(ca) / 1000)))
+		if (!lifted)
 			theft_write(&row, &t);
 	}
 	return put(ca, &row, e);

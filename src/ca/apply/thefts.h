@@ -19,7 +19,7 @@ enum code theft_survey(const struct ca *ca, const struct ca_view *v,
 bool theft_is_recorded(const struct ca_view *v, uint64_t node);
 
 /* Each follows the command of its name.  A node that is suspended again keeps
- * its record.  So does one that is lifted after its theft was made final. */
+ * its record. */
 enum code thefts_suspend(struct ca *ca, const struct ca_view *v,
     const struct ca_suspend *c, struct err *e) MUST_CHECK;
 enum code thefts_lift(struct ca *ca, const struct ca_view *v,

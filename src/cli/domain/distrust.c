@@ -25,8 +25,8 @@ enum code distrust_find(
 	member = domain_member(v, cluster);
 	suspended = member != NULL &&
 		    ca_is_suspended(ca_who(standing_view(s, v), member->id));
-	if (suspended && (!member->removed || ca_node_can_pass(v, member->id,
-						  clock_unix_ms() / 1000)))
+	if (suspended &&
+	    !ca_suspension_is_final(v, member->id, clock_unix_ms() / 1000))
 		*out = DISTRUST_SUSPENDED;
 	else if (block_row_find(blocks, &block, NULL))
 		*out = DISTRUST_BLOCKED;

@@ -23,11 +23,14 @@ PATH=$T/kubectl:$PATH
 must "a CA is requested, and nobody signs" asks early.pem "${delegate[@]}"
 stolen=$(key_in cacerts-next)
 
+must "a backup is saved" q snapshot save before
 must "west is suspended" approved issuer suspend west --force --yes
+must "and another" wait_for 20 q snapshot save after
 must "and blocked" approved revoke --cluster west --block
 node_kill west
 must "its node is removed" wait_for 20 approved member remove 2
 must "and its issuers are revoked" approved issuer revoke west --node 2 "${phrase[@]}"
+cp -a admin restorer && cp -a bob bob-then
 sed -i 's/cluster: west/cluster: south/' kubectl/configmap-quorate
 expect 1 "it gets no CA under another cluster's name" 'stands for cluster west, whose istiod gets no CA' q "${delegate[@]}"
 expect 1 "under another context, that is not known" 'Make sure that it is not cluster west' q "${delegate[@]/#west/prod}"
@@ -46,6 +49,7 @@ must "that node is removed" wait_for 20 approved member remove 4
 must "its issuers are revoked" approved issuer revoke west --node 4 "${phrase[@]}"
 must "another node is suspended by mistake" approved issuer suspend south --force --yes
 must "which is lifted" approved issuer suspend south --lift --force --yes
+expect 1 "west's own suspension is not lifted" 'its suspension is final' q issuer suspend west --lift --node 4 --force
 expect 1 "west, which nobody blocked, still gets no CA" 'its last node was suspended' q "${delegate[@]}"
 mv west west-stolen-again && rm tokens/join-west
 must "west gets a third node" approved_join west
@@ -69,4 +73,18 @@ q recover --alone --data "$T/east" --yes "${phrase[@]}" --approval "$request" 2>
 check "its steps ask for the journal of the node that was lost" grep 'Node 5 may have issued offline' steps
 check "but not for that of the suspended one" not grep 'Node 3 may have issued offline' steps
 check "whose cluster gets a node only if nothing was stolen" grep 'If nothing was stolen: Join a new node in cluster south' steps
+
+# ---- A restore ----
+
+restored() { # backup
+	local request restore=(snapshot restore "$1" --identity "$T/restorer-$1" --data "$T/from-$1" --cluster east --listen "$NET.50" --yes "${phrase[@]}")
+	cp -a restorer "restorer-$1"
+	request=$(q "${restore[@]}" 2>&1 | grep -o 'order-[0-9a-f]*\.pem' | head -n 1)
+	q sign "$request" --yes --identity bob-then >&2 && q "${restore[@]}" --approval "$request" 2>&1 | tr -s ' \n' ' ' >steps
+}
+must "the backup from before the suspension is restored" restored before
+check "which the steps have repeated, before the revocation" grep 'quorate issuer suspend west --node 2 --yes.*quorate issuer revoke' steps
+must "the one with the suspension is restored" restored after
+check "its steps do not ask for the stolen node's journal" not grep 'Node 2 may have issued offline' steps
+check "but for the other's" grep 'Node 3 may have issued offline' steps
 finish

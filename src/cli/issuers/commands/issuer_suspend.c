@@ -141,6 +141,9 @@ static enum code find_suspended(const struct order *o, struct err *e)
 		if (row != NULL && !row->logged.yes)
 			return err_set(e, E_UNAVAILABLE,
 			    "the suspension is still being logged; try again");
+		if (ca_suspension_is_final(v, n->id, clock_unix_ms() / 1000))
+			return err_set(e, E_CONFLICT, SUSPENSION_IS_FINAL,
+			    (unsigned long long)n->id);
 		c->nodes[c->n++] = n->id;
 	}
 	return c->n > 0 ? E_OK : refuse_no_lift(o, v, e);
