@@ -68,7 +68,7 @@ keep
 must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
 for options in '' --prune; do
 	# shellcheck disable=SC2086 # there may be none
-	expect 1 "a blocked cluster gets no other (options: $options)" 'west does not get a seal key, because that cluster is blocked' run $options
+	expect 6 "a blocked cluster gets no other (options: $options)" 'west does not get a seal key, because that cluster is blocked' run $options
 	check "so it has none" fails_with NotFound west get secret quorate-seal
 done
 rm -f approval.pem
@@ -108,6 +108,11 @@ check "which status puts into the command" eval 'KUBECONFIG=$T/renamed.yaml q st
 must "its cluster is blocked" on_west --block
 expect 6 "a suspended node's cluster is not readmitted" 'west does not get its block lifted, because its node is suspended' run --prune --readmit west
 rm -f approval.pem
+must "the thief deletes the seal key" eval 'west get secret quorate-seal -o json | jq "del(.metadata.resourceVersion)" >"$T/seal.json" && west delete secret quorate-seal'
+expect 6 "nobody is told to restore it there" 'west does not get a seal key, because its node is suspended' run --dry-run
+keep
+check "and the run goes on" not said '^ *later +admit'
+must "the thief puts it back" west create -f "$T/seal.json"
 must "the node is removed" approved member remove west
 must "and its issuers are revoked" approved issuer revoke west --node 3 --passphrase-file "$T/passphrase"
 must "the thief stops it" west scale statefulset quorate --replicas=0
@@ -133,12 +138,10 @@ must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kep
 must "an unrelated request waits" eval 'fails_with approval q policy set --ttl-default 12h && mv order-*.pem approval.pem'
 expect 6 "one request replaces that, the node and the job's key" 'sign: Operator backup is removed' run --prune --readmit west
 check "which is not the thief's" test "$(job_key)" != "$planted"
-expect 0 "a signer without the file hears what was not checked" 'without -f quorate.yaml, nothing has checked' bob q sign approval.pem
+expect 0 "a signer without the file is warned too" 'Warning: .*service-account signing key' bob q sign approval.pem
 expect 0 "bob signs, and is told the whole command" 'runs: quorate apply -f quorate.yaml --prune --readmit west$' bob_signs
 expect 6 "the cluster is back" 'install Istio in east' run --prune --readmit west
 same "with one approval" root "$(owed)"
-must "the suspension of the removed node is lifted" approved issuer suspend west --lift --node 3 --force
-same "which does not end the list" root "$(owed)"
 edit '/^backup:/d'
 expect 6 "the backup job goes again" 'must sign approval.pem' run --prune
 must "bob signs" bob_signs
@@ -159,6 +162,9 @@ keep
 must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
 unblocked="Warning: cluster west still has a service-account signing key from before its node's removal"
 expect 6 "its return warns of the signing key" "$unblocked" run --prune --readmit west
-expect 0 "also the signer" "$unblocked" bob_signs
+cp "$T/admin/new-seal-west-4" "$T/note" && sed -i 's/keys [0-9a-f]*/keys 00/' "$T/admin/new-seal-west-4"
+expect 6 "a seal key from before other signing keys must go, although a request waits" 'west has a seal key that a thief may know' run --prune --readmit west
+mv "$T/note" "$T/admin/new-seal-west-4"
+expect 0 "the signer gets the warning too" "$unblocked" bob_signs
 expect 6 "and ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
 finish

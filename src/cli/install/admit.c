@@ -374,6 +374,27 @@ static enum code choose_reading(struct admission *m, struct err *e)
 	return rc;
 }
 
+/* Only a suspended node's volume may go without a look at what it has. */
+static enum code await_blank(struct admission *m, struct site *s,
+    uint64_t former, bool *may, struct err *e)
+{
+	struct install *in = m->in;
+	const struct node_status *st;
+	const bool requested = is_requested(m, s);
+	enum code rc = session_status(in->s, &st, e);
+	const bool stolen =
+	    rc == E_OK && node_status_member(st, former)->suspended.yes;
+
+	m->relies |= requested;
+	if (stolen)
+		rc = readmit_check_seal_key(in, s, requested, may, e);
+	if (rc == E_OK && *may)
+		rc = install_await_successor(in, s, former, may, e);
+	return rc == E_OK && *may && !stolen
+		   ? readmit_check_seal_key(in, s, requested, may, e)
+		   : rc;
+}
+
 /* A join token is a secret, and the node would get an issuer. */
 static enum code may_admit(
     struct admission *m, struct site *s, bool *may, struct err *e)
@@ -399,13 +420,7 @@ static enum code may_admit(
 		    s->n->name, why.text);
 		return E_OK;
 	}
-	/* Whoever made the request has checked the key. */
-	if (is_requested(m, s))
-		m->relies = true;
-	else
-		rc = readmit_check_seal_key(in, s, may, e);
-	return rc == E_OK && *may ? install_await_successor(in, s, id, may, e)
-				  : rc;
+	return await_blank(m, s, id, may, e);
 }
 
 static enum code hold_back_nodes(struct admission *m, struct err *e)

@@ -213,6 +213,7 @@ static enum code give_seal_key(
     struct install *in, struct site *s, json_t *values, struct err *e)
 {
 	const json_t *seal = json_object_get(values, "sealKey");
+	enum distrust distrust = DISTRUST_NONE;
 	bool is = false, may = false;
 	enum code rc;
 
@@ -221,7 +222,10 @@ static enum code give_seal_key(
 	rc = site_has(&s->kubectl, "secret", OBJECTS_SEAL_SECRET, &is, e);
 	if (rc != E_OK || is || (rc = may_be_sealed(in, s, &may, e)) != E_OK)
 		return rc;
-	if (may) {
+	if (may && in->s != NULL &&
+	    (rc = distrust_find(in->s, s->n->name, &distrust, e)) != E_OK)
+		return rc;
+	if (may && distrust != DISTRUST_SUSPENDED) {
 		install_say(in, STEP_BLOCKED,
 		    "the Secret " OBJECTS_SEAL_SECRET " is missing in cluster "
 		    "%s, and a new one would not open that node's keys. "

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/fs.h"
+#include "base/text.h"
 #include "cli/answers/block_row.h"
 #include "cli/approval/thief_keys.h"
 #include "cli/change/change.h"
@@ -101,14 +102,18 @@ static enum code find_stolen(
 
 /* A thief who knows the seal key could open the next node's key copies, and may
  * know any but one that was created since the cluster is ours again.  The note
- * names that Secret, and is void after another block or another stolen node.
+ * names that Secret.  Another block voids it, and so do other signing keys,
+ * because a token under the former ones could read the Secret.
  * It stays empty if there is no theft, or no such Secret. */
 static enum code make_note(struct install *in, const struct site *s,
     char path[PATH_MAX], struct buf *note, struct err *e)
 {
 	static const char *const words[] = {"secret", OBJECTS_SEAL_SECRET,
 	    "--output=jsonpath={.metadata.uid}", NULL};
-	char name[CA_NAME_MAX + 16];
+	static const char *const jwks[] = {"--raw", "/openid/v1/jwks", NULL};
+	CLEANUP(buf_free) struct buf keys = {0};
+	char name[CA_NAME_MAX + 32], hex[2 * SHA256_LEN + 1];
+	uint8_t sum[SHA256_LEN];
 	struct ca_admin lift;
 	uint64_t node;
 	bool blocked;
@@ -117,11 +122,15 @@ static enum code make_note(struct install *in, const struct site *s,
 	if (rc != E_OK || node == 0 ||
 	    (rc = kubectl_read(&s->kubectl, words, note, e)) != E_OK ||
 	    note->len == 0 ||
+	    (rc = kubectl_read(&s->kubectl, jwks, &keys, e)) != E_OK ||
 	    (rc = read_block(in, s->n->name, &lift, &blocked, e)) != E_OK)
 		return rc;
-	buf_printf(note, " node %llu block %llu\n", (unsigned long long)node,
-	    (unsigned long long)lift.u.revoke.block_index);
-	(void)snprintf(name, sizeof(name), "new-seal-%s", s->n->name);
+	sha256_of(sum, buf_span(&keys));
+	hex_encode(hex, sum, sizeof(sum));
+	buf_printf(note, " block %llu keys %s\n",
+	    (unsigned long long)lift.u.revoke.block_index, hex);
+	(void)snprintf(name, sizeof(name), "new-seal-%s-%llu", s->n->name,
+	    (unsigned long long)node);
 	rc = buf_check(note, e);
 	return rc == E_OK ? fs_join(path, PATH_MAX, in->s->dir, name, e) : rc;
 }
@@ -139,16 +148,16 @@ enum code readmit_note_seal_key(
 }
 
 /* A stolen node may be scaled to zero. */
-enum code readmit_check_seal_key(
-    struct install *in, const struct site *s, bool *is_new, struct err *e)
+enum code readmit_check_seal_key(struct install *in, const struct site *s,
+    bool requested, bool *is_new, struct err *e)
 {
 	CLEANUP(buf_free) struct buf note = {0}, kept = {0};
 	char path[PATH_MAX];
 	enum code rc = make_note(in, s, path, &note, e);
 
 	*is_new =
-	    rc == E_OK &&
-	    (note.len == 0 || (fs_read(path, note.len, &kept, NULL) == E_OK &&
+	    rc == E_OK && (note.len == 0 || (requested && fs_is_absent(path)) ||
+			      (fs_read(path, note.len, &kept, NULL) == E_OK &&
 				  span_eq(buf_span(&kept), buf_span(&note))));
 	if (rc != E_OK || *is_new)
 		return rc;
