@@ -240,11 +240,12 @@ static void tell_unknown_operand(const struct cli_args *a)
 	struct err why;
 
 	if (a->command->names == NULL || a->operands_n == 0 ||
-	    a->session->trust == NULL ||
-	    ca_replay_view(a->session->trust, &v, NULL) != E_OK)
+	    a->session->trust == NULL)
 		return;
-	if (view_check_name(v, a->command->names, a->operands[0], &why) ==
-	    E_NOTFOUND) {
+	session_take_newest(a->session);
+	if (ca_replay_view(a->session->trust, &v, NULL) == E_OK &&
+	    view_check_name(v, a->command->names, a->operands[0], &why) ==
+		E_NOTFOUND) {
 		err_wrap(&why, E_NOTFOUND,
 		    "as far as this operator directory knows");
 		output_error(a->err, why.text);

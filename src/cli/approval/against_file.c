@@ -325,15 +325,6 @@ static enum code read_backup_key(
 	return f->backup.unread ? E_OK : rc;
 }
 
-static void print_warning(const struct session *s, struct buf *warning)
-{
-	if (warning->len == 0 || !buf_add_u8(warning, 0))
-		return;
-	(void)fputs("Warning: ", s->err);
-	output_text(s->err, (const char *)warning->p);
-	(void)fputs(".\n", s->err);
-}
-
 static enum code judge_returns(const struct domain_file *f,
     const struct request *r, struct session *s, struct err *e)
 {
@@ -345,7 +336,7 @@ static enum code judge_returns(const struct domain_file *f,
 		if (rc == E_OK && n->in_chart && against_file_admits(r, n) &&
 		    (rc = thief_keys_warn_unblocked(
 			 &warning, s, n->name, n->context, e)) == E_OK)
-			print_warning(s, &warning);
+			thief_keys_print(s->err, &warning);
 	}
 	return rc;
 }
@@ -370,7 +361,7 @@ static enum code judge_lift(const struct domain_file *f,
 		    n->name);
 	if ((rc = thief_keys_warn(&warning, s, lift, n->context, e)) != E_OK)
 		return rc;
-	print_warning(s, &warning);
+	thief_keys_print(s->err, &warning);
 	return !warning.failed &&
 		       json_array_append_new(uncompared,
 			   json_sprintf("whether cluster %s, whose block it "

@@ -6,6 +6,7 @@
 #include "ca/model/heirs.h"
 #include "cli/approval/asked.h"
 #include "cli/approval/values.h"
+#include "cli/approval/thief_keys.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_answer.h"
 #include "cli/certs/suspension.h"
@@ -216,22 +217,6 @@ void review_print_tables(
 		(void)fputs("\n--verbose lists every field that is signed.", f);
 }
 
-/* Only with a file does `sign` know how to ask the cluster. */
-static void tell_unchecked_lift(
-    FILE *f, const struct session *s, const struct request *r)
-{
-	const struct ca_admin *c =
-	    r->file.parts[r->file.parts_n - 1].env.commands;
-
-	if (r->file.parts_n > 1 && c->kind == CA_ADMIN_LIFT_BLOCK &&
-	    c->u.revoke.by == CA_REVOKE_CLUSTER && !cli_flag(s->args, "-f"))
-		(void)fputs(
-		    "Warning: without -f quorate.yaml, nothing has checked "
-		    "whether that cluster still has the thief's "
-		    "service-account signing key.\n",
-		    f);
-}
-
 bool review_print_effect(FILE *f, struct session *s, struct request *r)
 {
 	const struct ca_envelope *env = request_envelope(r);
@@ -267,7 +252,9 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 		    CUTOFF_ALWAYS);
 		suspension_tell(f, s, env->commands);
 		decline_tell(f, s, env->commands);
-		tell_unchecked_lift(f, s, r);
+		if (!cli_flag(s->args, "-f"))
+			thief_keys_tell(f, s,
+			    r->file.parts[r->file.parts_n - 1].env.commands);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);
 		revoke_answer_tell_outlasting(f, s, env->commands);
 		if (is_late_rotation_step(r))

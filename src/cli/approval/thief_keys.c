@@ -6,9 +6,11 @@
 #include "ca/model/heirs.h"
 #include "cli/cleanup.h"
 #include "cli/domain/belongs.h"
+#include "cli/domain/contexts.h"
 #include "cli/domain/distrust.h"
 #include "cli/kube/kubectl.h"
 #include "cli/session/audit.h"
+#include "cli/term/output.h"
 
 CLEANUP_FOR(struct jwks, jwks_free)
 
@@ -76,7 +78,10 @@ static enum code warn(struct buf *out, struct session *s,
 
 	if (rc != E_OK)
 		return rc;
-	if (read_served(context, &served, &unread) == E_OK)
+	if (context == NULL)
+		(void)err_set(&unread, E_NOTFOUND,
+		    "this operator directory knows no context for it");
+	else if (read_served(context, &served, &unread) == E_OK)
 		q.served = served;
 	q.kept = ca_view_cluster(q.v, lift->what);
 	if (q.kept != NULL && !ca_keys_hold(q.v, q.kept))
@@ -111,6 +116,37 @@ enum code thief_keys_warn(struct buf *out, struct session *s,
 	    "its block, so the thief gets certificates again once the block is "
 	    "lifted",
 	    e);
+}
+
+void thief_keys_tell(FILE *f, struct session *s, const struct ca_admin *c)
+{
+	CLEANUP(buf_free) struct buf context = {0}, warning = {0};
+	char name[CA_NAME_MAX + 1];
+	const struct ca_view *v;
+	struct err why = {0};
+	bool has_context;
+
+	if (c->kind != CA_ADMIN_LIFT_BLOCK ||
+	    c->u.revoke.by != CA_REVOKE_CLUSTER ||
+	    !span_copy(name, sizeof(name), c->u.revoke.what))
+		return;
+	has_context = contexts_find(s->dir, name, &context, &why) == E_OK;
+	if ((s->trust == NULL && session_trust(s, &v, &why) != E_OK) ||
+	    thief_keys_warn(&warning, s, &c->u.revoke,
+		has_context ? (const char *)context.p : NULL, &why) != E_OK)
+		buf_printf(&warning,
+		    "the signing keys of cluster %s were not checked: %s", name,
+		    why.text);
+	thief_keys_print(f, &warning);
+}
+
+void thief_keys_print(FILE *f, struct buf *warning)
+{
+	if (warning->len == 0 || !buf_add_u8(warning, 0))
+		return;
+	(void)fputs("Warning: ", f);
+	output_text(f, (const char *)warning->p);
+	(void)fputs(".\n", f);
 }
 
 static bool removes(const struct ca_envelope *env, const void *node)

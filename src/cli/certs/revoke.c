@@ -6,6 +6,7 @@
 #include "base/text_file.h"
 #include "base/values.h"
 #include "ca/model/holders.h"
+#include "cli/approval/thief_keys.h"
 #include "cli/change/change.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
@@ -258,6 +259,7 @@ static enum code lift_block(struct cli_args *a, struct revocation *r, struct err
 
 	if (rc != E_OK)
 		return rc;
+	thief_keys_tell(a->err, r->s, r->commands);
 	if ((rc = check_and_send(r, e)) != E_OK)
 		return rc == E_NOTFOUND ? lift_point_elsewhere(r->s, r->commands, e) : rc;
 	return lift_is_everywhere(r->s)

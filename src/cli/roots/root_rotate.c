@@ -495,7 +495,7 @@ static enum code finish(struct rotation *r, struct err *e)
 	if (rc == E_OK && !datadir_has(r->s->key_dir, LAST_KEY))
 		fprintf(r->a->err,
 		    "The previous root's key is not in %s. Delete " LAST_KEY
-		    " wherever it is kept.\n",
+		    " wherever it is kept, unless that is done.\n",
 		    r->s->key_dir);
 	return rc == E_OK ? drop_last_key(r, e) : rc;
 }

@@ -33,6 +33,7 @@ struct preview {
 	uint64_t removed_ms; /* of a root that proxies may still trust; or 0 */
 	bool corporate_anchor;
 	const char *needs; /* the options of step 1; or NULL */
+	bool after_theft;  /* only `status` knows when and how to begin */
 };
 
 /* ---- What the nodes know ---- */
@@ -89,13 +90,19 @@ static enum code look_back(struct preview *p, struct session *s,
     const struct ca_view *v, struct err *e)
 {
 	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
+	const struct node_status *st;
 	struct stranded_forecast found;
 	enum code rc;
 
 	if (v->upstream.certs_n > 0)
 		p->needs = " --subject DN --csr FILE";
+	if ((rc = session_status(s, &st, e)) != E_OK)
+		return rc;
 	if (datadir_has(root_key_dir(s->args, s), NEXT_CSR))
 		p->needs = " --chain FILE --crl FILE";
+	else
+		p->after_theft =
+		    node_status_owed(st, (struct owed){OWED_ROOT, 0}) != NULL;
 	if (own == NULL || !cutoff_step_lingers(v, own->changed_ms))
 		return E_OK;
 	p->removed_ms = own->changed_ms;
@@ -215,6 +222,8 @@ static const char *step_command(char out[COMMAND_SIZE], const struct preview *p)
 
 static const char *next_command(char out[COMMAND_SIZE], const struct preview *p)
 {
+	if (p->after_theft)
+		return "quorate status";
 	if (is_ready(p))
 		return step_command(out, p);
 	(void)snprintf(out, COMMAND_SIZE, ROTATION_DRY_RUN "%s", p->options);
@@ -346,7 +355,9 @@ static void print_next(FILE *f, const struct preview *p, bool lists)
 		    is_early(p) ? ", or wait until the step is due" : "");
 	}
 	(void)fprintf(f, "%s: %s\n",
-	    is_ready(p) && p->step == 1 ? "To begin a rotation, run" : "Next",
+	    is_ready(p) && p->step == 1 && !p->after_theft
+		? "To begin a rotation, run"
+		: "Next",
 	    next_command(command, p));
 }
 

@@ -28,10 +28,12 @@ bool session_lacks_voters(const struct node_status *st)
 }
 
 /* "node 2 (west), node 3 (south)" */
-static void name_missing(const struct node_status *st, struct buf *names)
+static void name_missing(
+    const struct node_status *st, bool suspended, struct buf *names)
 {
 	for (size_t i = 0; i < st->members_n; i++)
-		if (is_missing(&st->members[i]))
+		if (is_missing(&st->members[i]) &&
+		    st->members[i].suspended.yes == suspended)
 			buf_printf(names, "%snode %llu (%.63s)",
 			    names->len > 0 ? ", " : "",
 			    (unsigned long long)st->members[i].id,
@@ -85,8 +87,18 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 	    node_status_get(&status, s->client, CLIENT_ANY, NULL) != E_OK)
 		return suggest_server(s, rc, e);
 	voters = count_voters(status, &missing);
-	name_missing(status, &names);
-	if (session_lacks_voters(status) && !names.failed)
+	if (!session_lacks_voters(status))
+		return rc;
+	name_missing(status, false, &names);
+	if (names.len == 0) {
+		name_missing(status, true, &names);
+		err_set(e, rc,
+		    "there is no quorum: %s sees %zu of %zu voters, and %.*s "
+		    "is suspended. Start it only to lift that; quorate status "
+		    "has the next step",
+		    client_answered(s->client), voters - missing, voters,
+		    SPAN_ARG(buf_span(&names)));
+	} else if (!names.failed) {
 		err_set(e, rc,
 		    "there is no quorum: %s sees %zu of %zu voters, and more "
 		    "than half must be up. Start %.*s%s; quorate "
@@ -94,5 +106,6 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 		    client_answered(s->client), voters - missing, voters,
 		    (int)names.len, (const char *)names.p,
 		    missing > 1 ? ", or enough of them for a majority" : "");
+	}
 	return rc;
 }

@@ -160,6 +160,9 @@ bool session_is_behind(const struct session *s);
 /* What the folder has of it, for who has asked nobody yet; nothing if it is
  * damaged, which session_trust says. */
 void session_recall(struct session *s);
+/* Also replays the newest entry of the folder, which no node has confirmed.
+ * The session must have trust, and then serves only for advice. */
+void session_take_newest(struct session *s);
 /* Clients from now on know those nodes by their keys. */
 void session_know_keys(struct session *s, const struct ca_view *v);
 /* The same as this session saw it last: what its command was decided on. */

@@ -53,6 +53,15 @@ static enum code take_kept(struct session *s, struct err *e)
 	return rc;
 }
 
+void session_take_newest(struct session *s)
+{
+	const struct entry_answer newest = kept_last(s, 1);
+	json_auto_t *one = json_pack("[O]", newest.json);
+
+	if (one != NULL && newest.index > ca_applied(ca_replay_state(s->trust)))
+		(void)!json_trust_take(s->trust, one, NULL);
+}
+
 static void forget(struct session *s)
 {
 	ca_replay_close(s->trust);

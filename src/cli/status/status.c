@@ -199,7 +199,8 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 		    "no node answers, so the trust domain is down, or out of "
 		    "reach from here. Next: start the nodes "
 		    "(docs/runbooks/nodes-down.md). If they have new "
-		    "addresses, run quorate member set-address");
+		    "addresses, run quorate member set-address. If they were "
+		    "replaced, name a new one with --server");
 	client_answer_free(&answer);
 	if (rc == E_OK) {
 		add_own_end(o, s);

@@ -261,7 +261,8 @@ static void print_root_removed(FILE *f, const struct node_status *st)
 	if (st->untrusted_before[0] != '\0')
 		(void)fprintf(f,
 		    "\nThe previous root was removed early, and proxies that "
-		    "have not renewed since then still trust it. %sSee "
+		    "have not renewed since then still trust it. %sRun quorate "
+		    "root rotate --dry-run to list them, and see "
 		    "docs/how-to/rotate-root.md#if-the-root-key-is-"
 		    "compromised.\n",
 		    health_has_corporate_anchor(st->json) ? ROTATION_SAME_ANCHOR

@@ -67,8 +67,10 @@ static void recover_alone(struct step *p, const struct ca_node *stays)
 
 	buf_printf(&p->text,
 	    " It can block its own removal, so make the node in %.*s the only "
-	    "voter. That stops it for a moment, and cannot be undone.",
-	    SPAN_ARG(stays->cluster));
+	    "voter. That %s, and cannot be undone.",
+	    SPAN_ARG(stays->cluster),
+	    p->s->in_kubernetes ? "stops it for a moment"
+				: "needs it to be stopped");
 	buf_add_str(&p->next, "quorate recover --alone");
 	if (p->s->in_kubernetes)
 		buf_printf(

@@ -55,6 +55,14 @@ owes "without evidence of a remote, the other nodes count" \
 must "that is lifted" lifts west
 owes "which leaves nothing" ''
 
+must "a fourth node joins" approved_join north
+must "and is removed" approved member remove north --force
+node_kill north
+must "west is suspended after that" suspends west
+check "the thief may have had that node's keys too" eval 'owed .id | grep -w exposed-node/4'
+must "they are revoked" approved issuer revoke north --node 4 "${phrase[@]}"
+must "and the suspension is lifted" lifts west
+
 must "istiod has a profile" approved profile set istiod --account istio-system/istiod --dns istiod.istio-system.svc
 for c in east west; do must "the tokens of $c are taken" keys_of $c; done
 must "istiod runs in east" istiod_runs_in east
@@ -93,7 +101,10 @@ check "the former one is revoked" takes shared-key "${phrase[@]}"
 same "and only that one" 'active revoked' "$(q issuer list -o json | jq -r '[.issuers[] | select(.name == "nodes.shared").state] | sort | join(" ")')"
 must "the backup job's key is removed" approved operator remove backup
 must "the job gets another" approved operator add backup --new backup-2 --role auditor
-must "the block is lifted" approved revoke --cluster west --lift
+thiefs='Warning: the log still has a service-account signing key of cluster west from before its block'
+expect 1 "a lift of the block warns of the thief's signing key" "$thiefs" q revoke --cluster west --lift --out lift.pem
+expect 0 "the signer too" "$thiefs" as_bob sign lift.pem --yes
+must "the block is lifted" q submit lift.pem
 owes "each step has gone" 'exposed-node/1 exposed-node/3 root*'
 
 expect 2 "a decline needs a reason" comment q audit decline exposed-node/1
@@ -122,6 +133,7 @@ check "the first line says so, and the state is healthy" \
 # ---- The root, under a corporate anchor ----
 
 same "it needs a request" 'root rotate --step 1 --subject SUBJECT --csr next-root.csr --anchor own' "$(next_of root)"
+expect 0 "the dry run does not advise another" '^Next: quorate status$' q root rotate --dry-run
 must "which is written" q root rotate --step 1 --subject 'CN=Mesh CA G2' --csr g2.csr "${phrase[@]}"
 must "and signed" corp_answer corp g2
 must "step 1 keeps the corporate anchor" approved root rotate --step 1 --chain g2-chain.pem --crl g2-crls.pem "${phrase[@]}"
@@ -141,10 +153,13 @@ owes "which is no step of that theft" ''
 # ---- Two voters, without a quorum ----
 
 must "nodes may issue offline" approved policy set --offline-window 72h --recovery-cluster west
+must "the newest entry adds an operator" approved operator add late --new late --role auditor
 must "east knows that" wait_for 15 status_of east 'all(.members[]; .state == "removed" or .may_issue_until != null)'
 node_kill west
 must "east goes offline" wait_for 20 status_of east '.offline.since != null'
+check "no command denies that operator" eval 'q operator remove late 2>&1 | tee said | grep "no quorum" && not grep "no operator" said'
 must "it journals a suspension" suspends west
-same "which leads to a recovery of east" 'recover --alone --data DIR --revoke-issuers --force --yes' "$(next_of stolen-node/4)"
+same "which leads to a recovery of east" 'recover --alone --data DIR --revoke-issuers --force --yes' "$(next_of stolen-node/5)"
+expect 1 "no command sends anybody to start that node" 'node 5 .west. is suspended' q member remove west
 check "the step that was declined is owed for this theft" eval 'owed .id | grep -w exposed-node/1'
 finish
