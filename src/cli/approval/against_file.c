@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "ca/apply/standing.h"
-#include "cli/approval/thief_keys.h"
+#include "cli/domain/thief_keys.h"
 #include "cli/approval/vouch.h"
 #include "cli/change/change.h"
 #include "cli/cleanup.h"

@@ -6,7 +6,7 @@
 #include "ca/model/heirs.h"
 #include "cli/approval/asked.h"
 #include "cli/approval/values.h"
-#include "cli/approval/thief_keys.h"
+#include "cli/domain/thief_keys.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_answer.h"
 #include "cli/certs/suspension.h"

@@ -6,7 +6,7 @@
 #include "base/text_file.h"
 #include "base/values.h"
 #include "ca/model/holders.h"
-#include "cli/approval/thief_keys.h"
+#include "cli/domain/thief_keys.h"
 #include "cli/change/change.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"

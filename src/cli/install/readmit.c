@@ -6,7 +6,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "cli/answers/block_row.h"
-#include "cli/approval/thief_keys.h"
+#include "cli/domain/thief_keys.h"
 #include "cli/change/change.h"
 #include "cli/domain/distrust.h"
 #include "cli/install/install.h"

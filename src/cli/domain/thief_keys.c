@@ -1,4 +1,4 @@
-#include "cli/approval/thief_keys.h"
+#include "cli/domain/thief_keys.h"
 
 #include "auth/jwks.h"
 #include "ca/apply/standing.h"

@@ -1,7 +1,7 @@
 /* thief_keys.h -- Whoever has had a cluster's service-account signing key can
  * create its tokens, and gets certificates again once its block is lifted. */
-#ifndef QUORATE_CLI_APPROVAL_THIEF_KEYS_H
-#define QUORATE_CLI_APPROVAL_THIEF_KEYS_H
+#ifndef QUORATE_CLI_DOMAIN_THIEF_KEYS_H
+#define QUORATE_CLI_DOMAIN_THIEF_KEYS_H
 
 #include "cli/session/session.h"
 
