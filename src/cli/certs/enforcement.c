@@ -25,6 +25,20 @@ static struct inquiry_question question_of(const struct session *s,
 
 /* ---- A row for each cluster ---- */
 
+static bool has_suspended_answer(const struct inquiry *in, const char *cluster)
+{
+	const struct node_status *status = in->s->change->reach.asked;
+
+	for (size_t i = 0; status != NULL && i < in->facts.members_n; i++) {
+		const struct verdict_member *m = &in->facts.members[i];
+
+		if (m->answer != NULL && strcmp(m->cluster, cluster) == 0 &&
+		    node_status_suspension(status, m->id) != NULL)
+			return true;
+	}
+	return false;
+}
+
 /* False: out of memory. */
 static bool fill_row(struct enforcement_row *row, const struct inquiry *in,
     const struct deny_verdict *deny)
@@ -44,6 +58,13 @@ static bool fill_row(struct enforcement_row *row, const struct inquiry *in,
 	    .crl_why = session_keep_text(in->s, span_str(crl.why)),
 	    .rule_why = session_keep_text(
 		in->s, span_str(deny->why != NULL ? deny->why : ""))};
+	if (has_suspended_answer(in, deny->cluster)) {
+		row->refuses = row->crl_pending = false;
+		row->crl = CRL_UNKNOWN;
+		row->rule = DENY_UNKNOWN;
+		row->crl_why = row->rule_why =
+		    "its node is suspended, so its answer is no evidence";
+	}
 	return row->cluster != NULL && row->crl_why != NULL &&
 	       row->rule_why != NULL;
 }

@@ -74,6 +74,7 @@ enum code deliver_begin(struct session *s, struct err *e)
 	enum code rc = local_choose_urgent(s, &c, e);
 
 	s->urgent = true;
+	s->change->reach.asked = rc == E_OK ? c.status : NULL;
 	if (rc != E_OK || c.status == NULL || !has_window(c.status))
 		return rc;
 	s->change->reach.delivers = true;

@@ -107,14 +107,17 @@ static void print_limit(FILE *f, const struct delivery_row *row)
 	}
 }
 
-static void print_node(FILE *f, const struct delivery_row *row)
+static void print_node(FILE *f, const struct delivery_row *row, bool suspended)
 {
 	bool in_force = row->in_force;
 
 	fprintf(f, "  node %llu (", (unsigned long long)row->id);
 	output_text(f, row->cluster);
 	fputs("): ", f);
-	if (row->outcome == DELIVERY_LOGGED) {
+	if (suspended && in_force) {
+		fputs(
+		    "took it, but is suspended and may issue all the same", f);
+	} else if (row->outcome == DELIVERY_LOGGED) {
 		fputs("applied it from the log", f);
 	} else if (row->outcome == DELIVERY_JOURNALED) {
 		print_journaled(f, row, in_force);
@@ -136,7 +139,9 @@ void deliver_print(FILE *f, const struct session *s)
 	if (cli_flag(s->args, "--verbose") ||
 	    deliver_count(s, DELIVERY_LOGGED) < s->change->reach.nodes_n)
 		EACH_ROW(s, row)
-			print_node(f, row);
+			print_node(f, row,
+			    node_status_suspension(
+				s->change->reach.asked, row->id) != NULL);
 }
 
 uint64_t deliver_revoked(const struct session *s)

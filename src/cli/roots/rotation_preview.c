@@ -310,7 +310,9 @@ static void print_step(FILE *f, struct session *s, const struct preview *p)
 		time_text_from(when, p->due_ms / 1000 + 1, p->now_ms / 1000);
 	(void)fprintf(
 	    f, "The next step, %d of 3, would %s. ", p->step, steps[p->step]);
-	if (!p->refused) {
+	if (!p->refused && p->step == 1) {
+		(void)fputs("No rotation is in progress.\n", f);
+	} else if (!p->refused) {
 		(void)fprintf(f, "It is due %s.\n", when);
 	} else {
 		(void)fputs("It would be refused: ", f);

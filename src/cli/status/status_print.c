@@ -252,7 +252,8 @@ static void print_replaced(FILE *f, const json_t *rows)
 		return;
 	(void)fprintf(f,
 	    "\n%zu pod%s that needed a new certificate seem%s to be replaced. "
-	    "To make sure, run quorate doctor.\n",
+	    "To make sure, run quorate doctor --kube-context CONTEXT for each "
+	    "cluster.\n",
 	    n, n == 1 ? "" : "s", n == 1 ? "s" : "");
 }
 

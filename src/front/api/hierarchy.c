@@ -151,9 +151,9 @@ static json_t *others_json(const struct ca_view *v)
 
 		/* In a rotation the first is our own other root. */
 		for (size_t k = is_rotation(b) ? 1 : 0; k < b->certs_n; k++)
-			json_array_append_new(list,
-			    row_json(role, b->trust_domain, b->certs[k],
-				pki_names_itself(b->certs[k]), true));
+			json_array_append_new(
+			    list, row_json(role, b->trust_domain, b->certs[k],
+				      pki_names_itself(b->certs[k]), true));
 	}
 	return list;
 }

@@ -77,7 +77,7 @@ must "it may have a CA" approved policy set --delegated-ttl 24h
 must "its cluster answers" kubectl_stub_make west
 PATH=$T/kubectl:$PATH must "it gets one" approved issuer delegate --kube-context west "${phrase[@]}"
 must "west is suspended again" suspends west
-must "and blocked" approved revoke --cluster west --block
+expect 0 "and blocked, which its own node's word does not confirm" 'its answer is no evidence' approved revoke --cluster west --block
 check "the suspended node gives no command" wait_for 15 eval 'q status --server "$(at west)" -o json | holds ".owed != [] and all(.owed[]; .next == null)"'
 cp -a admin west-first && sed -i "1i $(at west)" west-first/servers
 check "so they come from another" eval 'q status --identity west-first -o json | holds ".id == 2 and .owed[0].next == \"quorate member remove 2\""'
