@@ -33,6 +33,20 @@ copy_tree() {
 		sed -E -i -e "$(tests/releases/differences.sh "$version" approval)" "$tree/tests/approval.sh"
 }
 
+# The tree of the next release, which for the last one is ours.
+next=$(awk -v v="$version" '!/^#/ { if (last == v) print $1; last = $1 }' tests/releases/releases.txt)
+newer=$([ -z "$next" ] && pwd || tests/releases/build.sh "$next")
+
+code_of() { grep -vE '^\s*(#|$)|/lib\.sh"$' "$1"; } # script
+
+# Does the next release run the same script?  One that reads the manual or the alert rules runs other commands there.
+is_repeated() { # script in the tree
+	local copy
+	copy=$(find "$newer/tests/e2e" -name "${1##*/}" -perm -u+x -print -quit)
+	[ -n "$copy" ] && ! grep -qE 'docs/|README|deploy/' "$1" && cmp -s <(code_of "$1") <(code_of "$copy") &&
+		{ [ -z "$next" ] || [ -z "$(tests/releases/differences.sh "$next" "$(basename "$1" .sh)" '(not run)')" ]; }
+}
+
 # Prints the program that runs it, unless it is left out.
 wrap() { # script in the tree
 	local name
@@ -50,5 +64,5 @@ wrap() { # script in the tree
 }
 
 copy_tree
-find "$tree/tests/e2e" -name '*.sh' | sort | while read -r script; do wrap "$script"; done >"$tree/scripts"
+find "$tree/tests/e2e" -name '*.sh' | sort | while read -r script; do is_repeated "$script" || wrap "$script"; done >"$tree/scripts"
 for name in istio{,_file} primary_{remote,file}; do wrap "$tree/tests/mesh/$name.sh"; done >"$tree/tutorials"
