@@ -150,21 +150,4 @@ must "the thief's key is found there later" west create secret generic quorate-b
 edit 's/^install:.*/&\nbackup: {node: west, size: 1Gi}/'
 expect 6 "the job is to return" 'must sign approval.pem' run --prune
 check "with another key, although no step is owed for it" test "$(job_key)" != "$planted"
-
-# ---- A stolen cluster that nobody blocked ----
-
-rm approval.pem
-must "west's node is suspended again" approved issuer suspend west --force --yes
-must "and removed" approved member remove west
-must "its issuers are revoked" approved issuer revoke west --node 4 --passphrase-file "$T/passphrase"
-expect 6 "its seal key must go" 'west has a seal key that a thief may know' run --prune --readmit west
-keep
-must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
-unblocked="Warning: cluster west still has a service-account signing key from before its node's removal"
-expect 6 "its return warns of the signing key" "$unblocked" run --prune --readmit west
-cp "$T/admin/new-seal-west-4" "$T/note" && sed -i 's/keys [0-9a-f]*/keys 00/' "$T/admin/new-seal-west-4"
-expect 6 "a seal key from before other signing keys must go, although a request waits" 'west has a seal key that a thief may know' run --prune --readmit west
-mv "$T/note" "$T/admin/new-seal-west-4"
-expect 0 "the signer gets the warning too" "$unblocked" bob_signs
-expect 6 "and ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
 finish

@@ -125,6 +125,7 @@ void enforcement_find_cert(struct session *s,
 
 	if (q.shown_by == 0)
 		return;
+	(void)!session_status(s, &s->change->reach.asked, NULL);
 	memcpy(c.u.revoke.serial, serial, CA_SERIAL_LEN);
 	if (!cert->revoked.logged.no)
 		q.index = cert->shown_at;

@@ -43,7 +43,7 @@ struct change_reach {
 	/* Set by deliver_begin if nodes may issue offline.  deliver_send then
 	 * adds a row for each node that a revocation was meant for. */
 	bool delivers;
-	const struct node_status *asked; /* by deliver_begin; or NULL */
+	const struct node_status *asked; /* shows suspensions; or NULL */
 	struct delivery_row *nodes;
 	size_t nodes_n;
 	struct buf delivered; /* the envelope that deliver_send took there */

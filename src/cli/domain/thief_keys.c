@@ -4,6 +4,7 @@
 #include "ca/apply/standing.h"
 #include "ca/apply/trust_walk.h"
 #include "ca/model/heirs.h"
+#include "cli/answers/block_row.h"
 #include "cli/cleanup.h"
 #include "cli/domain/belongs.h"
 #include "cli/domain/contexts.h"
@@ -63,6 +64,8 @@ static enum code read_served(
 	enum code rc = kubectl_read(
 	    &(struct kubectl){context, "default"}, words, &text, e);
 
+	if (rc == E_OK && text.len == 0)
+		return err_set(e, E_NOTFOUND, "its API server serves no keys");
 	return rc == E_OK ? jwks_parse(buf_span(&text), out, e) : rc;
 }
 
@@ -112,7 +115,20 @@ static enum code warn(struct buf *out, struct session *s,
 enum code thief_keys_warn(struct buf *out, struct session *s,
     const struct ca_revoke *lift, const char *context, struct err *e)
 {
-	return warn(out, s, lift, context,
+	struct ca_revoke until = *lift;
+	struct block_row block;
+	char path[64];
+	json_t *blocks;
+
+	/* A lift may name its block by IDs.  One that is only journaled is
+	 * newer than every key of the log. */
+	(void)snprintf(path, sizeof(path), "/v1/blocks?consistency=%s",
+	    session_consistency(s));
+	if (until.block_index == 0 &&
+	    session_get(s, path, &blocks, &(struct err){0}) == E_OK &&
+	    block_row_find(blocks, lift, &block))
+		until.block_index = block.index;
+	return warn(out, s, &until, context,
 	    "its block, so the thief gets certificates again once the block is "
 	    "lifted",
 	    e);

@@ -225,13 +225,16 @@ static enum code give_seal_key(
 	if (may && in->s != NULL &&
 	    (rc = distrust_find(in->s, s->n->name, &distrust, e)) != E_OK)
 		return rc;
-	if (may && distrust != DISTRUST_SUSPENDED) {
+	if (may && (distrust == DISTRUST_NONE ||
+		       (distrust == DISTRUST_BLOCKED &&
+			   install_readmits(in, span_str(s->n->name))))) {
 		install_say(in, STEP_BLOCKED,
 		    "the Secret " OBJECTS_SEAL_SECRET " is missing in cluster "
 		    "%s, and a new one would not open that node's keys. "
-		    "Restore it from your copy. If there is none, follow "
+		    "Restore it from your copy%s. If there is none, follow "
 		    "docs/how-to/replace-node.md",
-		    s->n->name);
+		    s->n->name,
+		    in->s == NULL ? ", unless that cluster was stolen" : "");
 		in->halted = true;
 		return E_OK;
 	}

@@ -100,6 +100,24 @@ static enum code find_stolen(
 	return rc;
 }
 
+/* Appends what the cluster serves, or if it serves none, what the log has. */
+static enum code read_signing_keys(
+    struct install *in, const struct site *s, struct buf *out, struct err *e)
+{
+	static const char *const words[] = {"--raw", "/openid/v1/jwks", NULL};
+	const struct ca_cluster *c;
+	const struct ca_view *v;
+	enum code rc = kubectl_read(&s->kubectl, words, out, e);
+
+	if (rc != E_OK || out->len > 0 ||
+	    (rc = session_seen(in->s, &v, e)) != E_OK)
+		return rc;
+	c = ca_view_cluster(v, span_str(s->n->name));
+	for (size_t i = 0; c != NULL && i < c->keys_n; i++)
+		buf_add_span(out, c->keys[i].spki);
+	return buf_check(out, e);
+}
+
 /* A thief who knows the seal key could open the next node's key copies, and may
  * know any but one that was created since the cluster is ours again.  The note
  * names that Secret.  Another block voids it, and so do other signing keys,
@@ -110,7 +128,6 @@ static enum code make_note(struct install *in, const struct site *s,
 {
 	static const char *const words[] = {"secret", OBJECTS_SEAL_SECRET,
 	    "--output=jsonpath={.metadata.uid}", NULL};
-	static const char *const jwks[] = {"--raw", "/openid/v1/jwks", NULL};
 	CLEANUP(buf_free) struct buf keys = {0};
 	char name[CA_NAME_MAX + 32], hex[2 * SHA256_LEN + 1];
 	uint8_t sum[SHA256_LEN];
@@ -122,7 +139,7 @@ static enum code make_note(struct install *in, const struct site *s,
 	if (rc != E_OK || node == 0 ||
 	    (rc = kubectl_read(&s->kubectl, words, note, e)) != E_OK ||
 	    note->len == 0 ||
-	    (rc = kubectl_read(&s->kubectl, jwks, &keys, e)) != E_OK ||
+	    (rc = read_signing_keys(in, s, &keys, e)) != E_OK ||
 	    (rc = read_block(in, s->n->name, &lift, &blocked, e)) != E_OK)
 		return rc;
 	sha256_of(sum, buf_span(&keys));

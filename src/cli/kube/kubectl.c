@@ -66,7 +66,8 @@ enum code kubectl_get(const struct kubectl *k, const char *kind,
 static bool says_absent(const struct kubectl_process *p, const char *kind)
 {
 	if (kubectl_process_said(p, "(NotFound)"))
-		return kubectl_process_said(p, "\" not found");
+		return kubectl_process_said(p, "\" not found") ||
+		       strcmp(kind, "--raw") == 0;
 	return (strstr(kind, ".istio.io") != NULL ||
 		   strcmp(kind, "clustertrustbundle") == 0) &&
 	       kubectl_process_said(p, "doesn't have a resource type") &&

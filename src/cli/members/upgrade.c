@@ -214,6 +214,9 @@ static enum code run_status(struct cli_args *a, struct err *e)
 	    (rc = report_make(&r, s, ca_level_max(), e)) != E_OK ||
 	    (rc = add_members(members, &r, e)) != E_OK)
 		return rc;
+	if (r.next >= CA_LEVEL_1_4 && r.blocking == 0 &&
+	    session_trust(s, &v, NULL) == E_OK)
+		stage_level(s, r.next);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I, s:o, s:b, s:O}", "level",
 		    (json_int_t)r.level, "next_level",
@@ -223,9 +226,6 @@ static enum code run_status(struct cli_args *a, struct err *e)
 	fprintf(a->out, "Feature level %u is active.\n\n", r.level);
 	output_table(a->out, members, columns);
 	fputc('\n', a->out);
-	if (r.next >= CA_LEVEL_1_4 && r.blocking == 0 &&
-	    session_trust(s, &v, NULL) == E_OK)
-		stage_level(s, r.next);
 	return print_next(a->out, &r, e);
 }
 

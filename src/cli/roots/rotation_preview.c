@@ -90,6 +90,7 @@ static enum code look_back(struct preview *p, struct session *s,
     const struct ca_view *v, struct err *e)
 {
 	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
+	const struct owed_status *owed;
 	const struct node_status *st;
 	struct stranded_forecast found;
 	enum code rc;
@@ -98,11 +99,12 @@ static enum code look_back(struct preview *p, struct session *s,
 		p->needs = " --subject DN --csr FILE";
 	if ((rc = session_status(s, &st, e)) != E_OK)
 		return rc;
-	if (datadir_has(root_key_dir(s->args, s), NEXT_CSR))
+	owed = node_status_owed(st, (struct owed){OWED_ROOT, 0});
+	p->after_theft = owed != NULL;
+	if (datadir_has(root_key_dir(s->args, s), NEXT_CSR)) {
 		p->needs = " --chain FILE --crl FILE";
-	else
-		p->after_theft =
-		    node_status_owed(st, (struct owed){OWED_ROOT, 0}) != NULL;
+		p->after_theft = owed != NULL && owed->next[0] == '\0';
+	}
 	if (own == NULL || !cutoff_step_lingers(v, own->changed_ms))
 		return E_OK;
 	p->removed_ms = own->changed_ms;

@@ -105,7 +105,9 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 		    "status says what works meanwhile",
 		    client_answered(s->client), voters - missing, voters,
 		    (int)names.len, (const char *)names.p,
-		    missing > 1 ? ", or enough of them for a majority" : "");
+		    memchr(names.p, ',', names.len) != NULL
+			? ", or enough of them for a majority"
+			: "");
 	}
 	return rc;
 }

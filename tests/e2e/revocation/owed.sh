@@ -32,10 +32,11 @@ istiod_runs_in() { # cluster
 		-addext subjectAltName=DNS:istiod.istio-system.svc &&
 		q request --csr istiod.csr --token-file "$(token "$1" istio-system istiod)" --out istiod.pem
 }
-keys_of() { # cluster
-	quorate-dev-token --key "tokens/$1.key" --new-key --alg RS256 --jwks "tokens/$1.jwks" &&
-		approved cluster set-jwks "$1" --jwks "tokens/$1.jwks" && approved cluster set "$1" --namespaces '*,istio-system'
+new_keys() { # cluster
+	rm -f "tokens/$1".{key,jwks} && quorate-dev-token --key "tokens/$1.key" --new-key --alg RS256 --jwks "tokens/$1.jwks" &&
+		approved cluster set-jwks "$1" --jwks "tokens/$1.jwks"
 }
+keys_of() { new_keys "$1" && approved cluster set "$1" --namespaces '*,istio-system'; } # cluster
 suspends() { approved issuer suspend "$1" --force --yes; } # cluster
 lifts() { wait_for 20 approved issuer suspend "$1" --lift --force; }
 
@@ -78,6 +79,8 @@ must "its cluster answers" kubectl_stub_make west
 PATH=$T/kubectl:$PATH must "it gets one" approved issuer delegate --kube-context west "${phrase[@]}"
 must "west is suspended again" suspends west
 expect 0 "and blocked, which its own node's word does not confirm" 'its answer is no evidence' approved revoke --cluster west --block
+expect 0 "nor does \`cert show\` take that word" 'its answer is no evidence' \
+	q cert show "$(openssl x509 -in istiod.pem -noout -serial | cut -d= -f2)" --server "$(at east)"
 check "the suspended node gives no command" wait_for 15 eval 'q status --server "$(at west)" -o json | holds ".owed != [] and all(.owed[]; .next == null)"'
 cp -a admin west-first && sed -i "1i $(at west)" west-first/servers
 check "so they come from another" eval 'q status --identity west-first -o json | holds ".id == 2 and .owed[0].next == \"quorate member remove 2\""'
@@ -153,6 +156,8 @@ owes "which is no step of that theft" ''
 # ---- Two voters, without a quorum ----
 
 must "nodes may issue offline" approved policy set --offline-window 72h --recovery-cluster west
+must "the blocked cluster gets new signing keys" new_keys west
+check "so a lift has no warning of the former ones" eval 'q revoke --cluster west --lift --out later.pem 2>&1 | tee said | grep "approval required" && not grep "log still has" said'
 must "the newest entry adds an operator" approved operator add late --new late --role auditor
 must "east knows that" wait_for 15 status_of east 'all(.members[]; .state == "removed" or .may_issue_until != null)'
 node_kill west

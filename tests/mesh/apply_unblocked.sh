@@ -1,0 +1,46 @@
+#!/bin/bash
+# With two signatures, `quorate apply --prune --readmit` brings back a stolen cluster that nobody has blocked.
+# shellcheck disable=SC2119 # network_new and peers_need get no option
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/page.sh
+. "$(dirname "$0")/page.sh"
+# shellcheck source=tests/mesh/file_lib.sh
+. "$(dirname "$0")/file_lib.sh"
+# shellcheck source=tests/mesh/signers_lib.sh
+. "$(dirname "$0")/signers_lib.sh"
+network_new
+peers_need
+world_new
+mkdir "$T/reader" && cd "$T/reader" || exit
+signers_new
+expect 6 "the nodes are installed" 'must sign approval.pem' run --root-key-dir "$T/vault"
+must "bob signs" bob_signs
+expect 6 "and admitted" 'install Istio in east' run
+
+must "west's node is suspended" approved issuer suspend west --force --yes
+must "and removed" approved member remove west
+must "its issuers are revoked" approved issuer revoke west --node 2 --passphrase-file "$T/passphrase"
+expect 6 "its seal key must go" 'west has a seal key that a thief may know' run --prune --readmit west
+keep
+must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
+mkdir "$T/no-keys" && cat >"$T/no-keys/kubectl" <<END && chmod +x "$T/no-keys/kubectl"
+#!/bin/bash
+exec "$PEER/kubectl" "\${@/\/openid\/v1\/jwks//openid/v1/none}"
+END
+PATH=$T/no-keys:$PATH expect 6 "a cluster that serves no signing keys can return too" 'sign: Node west is new' run --prune --readmit west
+rm approval.pem
+expect 6 "its seal key goes once it serves some" 'west has a seal key that a thief may know' run --prune --readmit west
+keep
+must "the printed command works" bash -c "$(grep '^ *kubectl .* delete ' "$T/kept")"
+unblocked="Warning: cluster west still has a service-account signing key from before its node's removal"
+expect 6 "its return warns of the signing key" "$unblocked" run --prune --readmit west
+cp "$T/admin/new-seal-west-2" "$T/note" && sed -i 's/keys [0-9a-f]*/keys 00/' "$T/admin/new-seal-west-2"
+expect 6 "a seal key from before other signing keys must go, although a request waits" 'west has a seal key that a thief may know' run --prune --readmit west
+mv "$T/note" "$T/admin/new-seal-west-2"
+expect 0 "the signer gets the warning too" "$unblocked" bob_signs
+expect 6 "and ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
+finish
