@@ -47,6 +47,15 @@ const struct ca_node *ca_admitted_by(const struct ca_admin *c)
 		   : NULL;
 }
 
+struct span ca_key_cluster_of(const struct ca_admin *c)
+{
+	const struct ca_node *n = ca_admitted_by(c);
+
+	if (c->kind == CA_ADMIN_DELEGATE)
+		return c->u.delegate.cluster;
+	return n != NULL ? n->cluster : SPAN_EMPTY;
+}
+
 uint64_t ca_removed_by(const struct ca_admin *c)
 {
 	if (c->kind == CA_ADMIN_RESTORE)

@@ -24,6 +24,8 @@ void lost_statement_write(struct buf *out, struct ca_lost_statement s);
 /* The node that a command admits or changes, and the one that it removes.  NULL
  * and 0: none. */
 const struct ca_node *ca_admitted_by(const struct ca_admin *c);
+/* The cluster in which the key lies that the command trusts; or empty. */
+struct span ca_key_cluster_of(const struct ca_admin *c);
 uint64_t ca_removed_by(const struct ca_admin *c);
 
 #endif

@@ -15,10 +15,9 @@
 static bool admits(const struct ca_envelope *env, const struct span *cluster)
 {
 	for (size_t i = 0; i < env->commands_n; i++) {
-		const struct ca_node *n = ca_admitted_by(&env->commands[i]);
+		const struct span in = ca_key_cluster_of(&env->commands[i]);
 
-		if (n != NULL &&
-		    (cluster == NULL || span_eq(n->cluster, *cluster)))
+		if (in.len > 0 && (cluster == NULL || span_eq(in, *cluster)))
 			return true;
 	}
 	return false;
@@ -33,10 +32,13 @@ static enum code check_commands(const struct ca_envelope *request,
 		    c->u.revoke.by == CA_REVOKE_CLUSTER &&
 		    admits(request, &c->u.revoke.what))
 			return err_set(e, E_CONFLICT,
-			    "the approval request admits a node in cluster "
+			    "the approval request %s in cluster "
 			    "%.*s, which was blocked after the request was "
-			    "written; if you still trust that node's keys, run "
+			    "written; if you still trust that cluster, run "
 			    "the original command again",
+			    request->commands->kind == CA_ADMIN_DELEGATE
+				? "certifies a key"
+				: "admits a node",
 			    SPAN_ARG(c->u.revoke.what));
 	return E_OK;
 }

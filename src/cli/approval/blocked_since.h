@@ -8,8 +8,8 @@
 
 #include "cli/session/session.h"
 
-/* E_CONFLICT if the request admits or restores a node in a cluster that was
- * blocked after the request was written. */
+/* E_CONFLICT if the request admits or restores a node, or delegates a CA, in a
+ * cluster that was blocked after the request was written. */
 enum code blocked_since_check(struct session *s,
     const struct ca_envelope *request, struct err *e) MUST_CHECK;
 

@@ -152,7 +152,7 @@ static enum code date_request(
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < p->n; i++)
-		admits |= ca_admitted_by(&p->commands[i]) != NULL;
+		admits |= ca_key_cluster_of(&p->commands[i]).len > 0;
 	if (admits && s->confirmed_ms == 0)
 		rc = session_confirm(s, &head, e);
 	*now_ms = admits ? s->confirmed_ms : clock_unix_ms();

@@ -5,6 +5,7 @@
 #include "ca/apply/suspend.h"
 #include "cli/answers/block_row.h"
 #include "cli/domain/belongs.h"
+#include "cli/session/audit.h"
 #include "cli/session/standing.h"
 
 enum code distrust_find(
@@ -44,14 +45,37 @@ static bool has_revoked_issuer(const struct ca_view *v, uint64_t node)
 	return false;
 }
 
-enum code distrust_ever(
-    struct session *s, const char *cluster, bool *was, struct err *e)
+struct counting {
+	const char *cluster;
+	size_t *blocks;
+};
+
+/* It matches nothing, so that it sees every envelope. */
+static bool count_blocks(const struct ca_envelope *env, const void *arg)
+{
+	const struct counting *q = arg;
+
+	for (const struct ca_admin *c = env->commands;
+	     c < env->commands + env->commands_n; c++)
+		*q->blocks += c->kind == CA_ADMIN_REVOKE &&
+			      c->u.revoke.by == CA_REVOKE_CLUSTER &&
+			      span_eq_str(c->u.revoke.what, q->cluster);
+	return false;
+}
+
+enum code distrust_ever(struct session *s, const char *cluster, bool *was,
+    size_t *blocks, struct err *e)
 {
 	const struct ca_view *v;
-	enum code rc = standing_ask(s, e);
+	uint64_t index;
+	enum code rc;
 
-	*was = false;
-	if (rc != E_OK || (rc = session_seen(s, &v, e)) != E_OK)
+	*blocks = 0;
+	rc = find_act(
+	    s, count_blocks, &(struct counting){cluster, blocks}, &index, e);
+	*was = *blocks > 0;
+	if (rc != E_NOTFOUND || (rc = standing_ask(s, e)) != E_OK ||
+	    (rc = session_seen(s, &v, e)) != E_OK)
 		return rc;
 	v = standing_view(s, v);
 	for (const struct ca_node *n = v->nodes; n < v->nodes + v->nodes_n; n++)

@@ -15,11 +15,12 @@ enum distrust {
 /* It needs a quorum. */
 enum code distrust_find(struct session *s, const char *cluster,
     enum distrust *out, struct err *e) MUST_CHECK;
-/* Has that cluster a node that is suspended, or a removed one with a revoked
- * issuer?  A key that is found there may then be a thief's, even after the
- * cluster's return. */
+/* Was that cluster ever blocked, or has it a node that is suspended, or a
+ * removed one with a revoked issuer?  A key that is found there may then be a
+ * thief's, even after the cluster's return.  *blocks: how often it was blocked.
+ */
 enum code distrust_ever(struct session *s, const char *cluster, bool *was,
-    struct err *e) MUST_CHECK;
+    size_t *blocks, struct err *e) MUST_CHECK;
 /* A clause about the cluster, such as "its node is suspended". */
 const char *distrust_reason(enum distrust is);
 

@@ -253,7 +253,8 @@ enum code install_backup_key(struct install *in, bool requested, struct err *e)
 		return follow_root(in, &k, v->root_cert, e);
 	/* A key that no request of ours has may be the thief's own. */
 	if (!requested && !in->halted &&
-	    (rc = distrust_ever(in->s, n->name, &planted, e)) != E_OK)
+	    (rc = distrust_ever(in->s, n->name, &planted, &(size_t){0}, e)) !=
+		E_OK)
 		return rc;
 	if (had != NULL || stolen || planted ||
 	    (!requested && install_readmits(in, span_str(n->name))))

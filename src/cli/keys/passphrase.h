@@ -18,7 +18,7 @@
 	{                                                                      \
 		"--root-key-dir", "DIR",                                       \
 		    "directory that has root.key (QUORATE_ROOT_KEY_DIR; "      \
-		    "default: where init wrote it)",                           \
+		    "default: where init or quorate.yaml put it)",             \
 		    CLI_PLAIN                                                  \
 	}
 

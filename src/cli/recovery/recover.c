@@ -206,8 +206,8 @@ const struct cli_command cli_recover[] = {
 		CLI_PLAIN},
 	    ROOT_KEY_OPTIONS,
 	    {"--force", NULL,
-		"recover alone outside the policy's --recovery-cluster or with "
-		"an issuer that was revoked since, or "
+		"recover alone outside the policy's --recovery-cluster, on a "
+		"suspended node or with an issuer that was revoked since, or "
 		"rejoin although records are lost or the node is suspended",
 		CLI_PLAIN},
 	    {"--yes", NULL, "make the change (default: dry run)", CLI_PLAIN},

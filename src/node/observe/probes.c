@@ -153,7 +153,7 @@ static void probe_disk(struct probes *p)
 	} else if (took_ms >= SYNC_SLOW_MS) {
 		evidence_bad(v, PROBE_DISK, ALARM_disk, false,
 		    "its disk takes %llu ms for a synced write, and a request "
-		    "has %d ms in all",
+		    "can fail after %d ms",
 		    (unsigned long long)took_ms, NODE_ANSWER_MS);
 	} else if (lacks_file) {
 		(void)text_fit(why, sizeof(why),

@@ -20,8 +20,14 @@ for n in west south; do must "$n joins" approved_join $n; done
 must "istiod may have a CA" approved policy set --delegated-ttl 24h --offline-window 72h --recovery-cluster east
 must "west's cluster answers" kubectl_stub_make west
 PATH=$T/kubectl:$PATH
+must "a CA is requested and signed" asks_and_signs signed.pem "${delegate[@]}"
+must "then west is blocked" approved revoke --cluster west --block
+expect 1 "so nobody submits that" 'certifies a key in cluster west, which was blocked after' q submit signed.pem
+blocked=$(key_in cacerts-next)
+must "the block is lifted" approved revoke --cluster west --lift
 must "a CA is requested, and nobody signs" asks early.pem "${delegate[@]}"
 stolen=$(key_in cacerts-next)
+check "for another key than was there during the block" test "$stolen" != "$blocked"
 
 must "a backup is saved" q snapshot save before
 must "west is suspended" approved issuer suspend west --force --yes

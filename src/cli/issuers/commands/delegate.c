@@ -97,22 +97,23 @@ static enum code make_key(struct delegation *d, struct err *e)
 }
 
 /* In a cluster that was ever stolen, a thief may know any key but one that this
- * directory has made since the cluster got its present node. */
+ * directory has made since its last block and its present node. */
 static enum code find_note(struct delegation *d, struct err *e)
 {
 	const char *cluster = d->node.config.cluster;
-	char name[sizeof(d->name) + 32];
+	char name[sizeof(d->name) + 64];
 	const struct ca_node *member;
 	const struct ca_view *v;
 	bool was_stolen;
-	enum code rc = distrust_ever(d->s, cluster, &was_stolen, e);
+	size_t blocks;
+	enum code rc = distrust_ever(d->s, cluster, &was_stolen, &blocks, e);
 
 	if (rc != E_OK || !was_stolen ||
 	    (rc = session_seen(d->s, &v, e)) != E_OK)
 		return rc;
 	member = domain_member(v, cluster);
-	(void)snprintf(name, sizeof(name), "next-key-%s-%llu", d->name,
-	    member != NULL ? (unsigned long long)member->id : 0);
+	(void)snprintf(name, sizeof(name), "next-key-%s-%llu-%zu", d->name,
+	    member != NULL ? (unsigned long long)member->id : 0, blocks);
 	return fs_join(d->note, sizeof(d->note), d->s->dir, name, e);
 }
 
