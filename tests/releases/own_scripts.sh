@@ -35,7 +35,8 @@ copy_tree() {
 
 # The tree of the next release, which for the last one is ours.
 next=$(awk -v v="$version" '!/^#/ { if (last == v) print $1; last = $1 }' tests/releases/releases.txt)
-newer=$([ -z "$next" ] && pwd || tests/releases/build.sh "$next")
+newer=$PWD
+[ -z "$next" ] || newer=$(tests/releases/build.sh "$next")
 
 code_of() { grep -vE '^\s*(#|$)|/lib\.sh"$' "$1"; } # script
 
