@@ -2,22 +2,9 @@
 # With two signatures, `quorate apply` refuses what would lose a key or a journal, and `sign -f` compares the keys of new issuers.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # what eval and sed expand
-# shellcheck disable=SC2119 # network_new and peers_need get no option
 set -u
-# shellcheck source=tests/lib.sh
-. "$(dirname "$0")/../lib.sh"
-# shellcheck source=tests/mesh/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/mesh/page.sh
-. "$(dirname "$0")/page.sh"
-# shellcheck source=tests/mesh/file_lib.sh
-. "$(dirname "$0")/file_lib.sh"
 # shellcheck source=tests/mesh/signers_lib.sh
 . "$(dirname "$0")/signers_lib.sh"
-network_new
-peers_need
-world_new
-mkdir "$T/reader" && cd "$T/reader" || exit
 signers_new
 
 # ---- Versions ----

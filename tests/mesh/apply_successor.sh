@@ -2,22 +2,9 @@
 # With two signatures, `quorate apply --prune` gives a removed node a successor, also after a block or a theft.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # what eval and sed expand
-# shellcheck disable=SC2119 # network_new and peers_need get no option
 set -u
-# shellcheck source=tests/lib.sh
-. "$(dirname "$0")/../lib.sh"
-# shellcheck source=tests/mesh/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/mesh/page.sh
-. "$(dirname "$0")/page.sh"
-# shellcheck source=tests/mesh/file_lib.sh
-. "$(dirname "$0")/file_lib.sh"
 # shellcheck source=tests/mesh/signers_lib.sh
 . "$(dirname "$0")/signers_lib.sh"
-network_new
-peers_need
-world_new
-mkdir "$T/reader" && cd "$T/reader" || exit
 signers_new
 expect 6 "the nodes are installed" 'must sign approval.pem' run --root-key-dir "$T/vault"
 must "bob signs" bob_signs
@@ -88,7 +75,7 @@ check "and told what the file cannot show" said 'Not compared: whether cluster w
 check "and what submits it" said 'runs: quorate apply -f quorate.yaml --prune --readmit west$'
 expect 6 "no other run submits or deletes that request" 'approval.pem lifts the block of cluster west' run --prune
 same "so the node has no vote yet" '1 east' "$(voters)"
-expect 6 "another administrator's run with it admits the node" 'install Istio in east' bob run --prune --readmit west
+expect 6 "a run with it admits the node" 'install Istio in east' run --prune --readmit west
 same "which votes" '1 east, 3 west' "$(voters)"
 check "and the block is lifted" prints_no west q blocked
 expect 1 "which does not bring the early request back" 'which was blocked after|changed after' q submit "$T/early.pem"

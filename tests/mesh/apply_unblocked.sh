@@ -1,21 +1,8 @@
 #!/bin/bash
 # With two signatures, `quorate apply --prune --readmit` brings back a stolen cluster that nobody has blocked.
-# shellcheck disable=SC2119 # network_new and peers_need get no option
 set -u
-# shellcheck source=tests/lib.sh
-. "$(dirname "$0")/../lib.sh"
-# shellcheck source=tests/mesh/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/mesh/page.sh
-. "$(dirname "$0")/page.sh"
-# shellcheck source=tests/mesh/file_lib.sh
-. "$(dirname "$0")/file_lib.sh"
 # shellcheck source=tests/mesh/signers_lib.sh
 . "$(dirname "$0")/signers_lib.sh"
-network_new
-peers_need
-world_new
-mkdir "$T/reader" && cd "$T/reader" || exit
 signers_new
 expect 6 "the nodes are installed" 'must sign approval.pem' run --root-key-dir "$T/vault"
 must "bob signs" bob_signs
@@ -42,5 +29,8 @@ cp "$T/admin/new-seal-west-2" "$T/note" && sed -i 's/keys [0-9a-f]*/keys 00/' "$
 expect 6 "a seal key from before other signing keys must go, although a request waits" 'west has a seal key that a thief may know' run --prune --readmit west
 mv "$T/note" "$T/admin/new-seal-west-2"
 expect 0 "the signer gets the warning too" "$unblocked" bob_signs
-expect 6 "and ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
+expect 6 "another administrator cannot check the seal key" 'the administrator who wrote the approval request must run' bob run --prune --readmit west
+expect 1 "nor can submit" 'seal key must be checked first. Have alice run: quorate apply -f quorate.yaml --prune --readmit west$' q submit approval.pem
+same "so the node has no vote yet" '1 east' "$(voters)"
+expect 6 "the requester's run ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
 finish

@@ -1,5 +1,14 @@
 # shellcheck shell=bash
 # Two clusters and a quorate.yaml with three administrators, of whom two sign each change.
+# shellcheck disable=SC2119 # network_new and peers_need get no option
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/page.sh
+. "$(dirname "$0")/page.sh"
+# shellcheck source=tests/mesh/file_lib.sh
+. "$(dirname "$0")/file_lib.sh"
 
 run() { q apply -f quorate.yaml --passphrase-file "$T/passphrase" "$@" </dev/null; }
 bob() { QUORATE_IDENTITY=$T/bob "$@"; }
@@ -15,6 +24,10 @@ voters() { q member list -o json | jq -r '[.[] | select(.state == "voter") | "\(
 
 signers_new() {
 	local c who
+	network_new
+	peers_need
+	world_new
+	mkdir "$T/reader" && cd "$T/reader" || exit
 	cat >quorate.yaml <<END
 trust-domain: $TRUST_DOMAIN
 root: {sha256: ""}

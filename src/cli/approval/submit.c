@@ -5,6 +5,7 @@
  * command.  Those that need the requester's files, keys or clusters run when
  * the command is repeated. */
 #include "ca/apply/address.h"
+#include "ca/model/heirs.h"
 #include "cli/approval/asked.h"
 #include "cli/approval/submission.h"
 #include "cli/certs/lift.h"
@@ -19,6 +20,7 @@
 #include "cli/change/order.h"
 #include "cli/change/restoring.h"
 #include "cli/change/shun.h"
+#include "cli/domain/distrust.h"
 #include "cli/issuers/commands/issuer_end.h"
 #include "cli/issuers/custody.h"
 #include "cli/issuers/issuer_share.h"
@@ -388,6 +390,32 @@ static enum code refuse_recovery(const struct session *s,
 	    r->recovery.restores ? "snapshot restore" : "recover --alone");
 }
 
+/* Only `apply` can tell whether a thief may know such a node's seal key. */
+static enum code refuse_readmission(
+    struct session *s, const struct request *r, const char *path, struct err *e)
+{
+	const struct ca_envelope *env = request_envelope(r);
+	enum distrust is = DISTRUST_NONE;
+	char name[CA_NAME_MAX + 1];
+	enum code rc = E_OK;
+
+	if (r->logged || !span_eq_str(order_file_repeats(&r->file), "apply"))
+		return E_OK;
+	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++) {
+		const struct span in = ca_key_cluster_of(&env->commands[i]);
+
+		if (in.len > 0 && span_copy(name, sizeof(name), in) &&
+		    (rc = distrust_find(s, name, &is, e)) == E_OK &&
+		    is != DISTRUST_NONE)
+			return err_set(e, E_DENIED,
+			    "%s brings cluster %s back, so its seal key must "
+			    "be checked first. Have %s run: quorate apply -f "
+			    "quorate.yaml --prune --readmit %s",
+			    path, name, r->requester, name);
+	}
+	return rc;
+}
+
 static enum code dispatch(
     struct cli_args *a, struct session *s, struct request *r, struct err *e)
 {
@@ -404,7 +432,8 @@ static enum code dispatch(
 
 	if (request_is_recovery(r))
 		return refuse_recovery(s, r, w.path, e);
-	if ((rc = revoke_deny_usage(
+	if ((rc = refuse_readmission(s, r, w.path, e)) != E_OK ||
+	    (rc = revoke_deny_usage(
 		 s, p->env.commands, p->env.commands_n, e)) != E_OK ||
 	    (rc = revoke_deny_guard_request(
 		 s, p->env.commands, p->env.commands_n, e)) != E_OK ||

@@ -31,10 +31,7 @@ struct admission {
 	struct ca_admin lift;
 	bool lifts;  /* that is due, and is among the differences */
 	bool warned; /* of a signing key that the thief had */
-	bool relies; /* on the request, for a seal key */
 };
-
-static enum code hold_back_nodes(struct admission *m, struct err *e);
 
 static size_t pending(const struct differences *d)
 {
@@ -234,7 +231,6 @@ static enum code take_request(struct admission *m, struct err *e)
 		(void)install_do(m->in, "delete %s, which %s", m->path, why);
 		/* It no longer vouches for the keys that the clusters have. */
 		if ((rc = drop_request(m, e)) == E_OK && !m->in->dry &&
-		    (!m->relies || (rc = hold_back_nodes(m, e)) == E_OK) &&
 		    (rc = install_backup_key(m->in, false, e)) == E_OK)
 			rc = compare(m, e);
 	} else if (rc == E_OK && lacks_option(m->in, &r)) {
@@ -385,7 +381,6 @@ static enum code await_blank(struct admission *m, struct site *s,
 	const bool stolen =
 	    rc == E_OK && node_status_member(st, former)->suspended.yes;
 
-	m->relies |= requested;
 	if (stolen)
 		rc = readmit_check_seal_key(in, s, requested, may, e);
 	if (rc == E_OK && *may)
@@ -408,8 +403,14 @@ static enum code may_admit(
 	enum code rc = site_may_get_secret(in, s->n, "a join token", may, e);
 
 	if (rc != E_OK || !*may || in->dry ||
-	    (rc = install_is_administrator(in, &acts, e)) != E_OK || !acts ||
-	    (rc = session_seen(in->s, &v, e)) != E_OK ||
+	    (rc = install_is_administrator(in, &acts, e)) != E_OK)
+		return rc;
+	/* Any operator can submit a request that has its signatures. */
+	if (!acts)
+		return is_requested(m, s)
+			   ? readmit_check_seal_key(in, s, true, may, e)
+			   : E_OK;
+	if ((rc = session_seen(in->s, &v, e)) != E_OK ||
 	    (former = domain_member(v, s->n->name)) == NULL)
 		return rc;
 	id = former->id;

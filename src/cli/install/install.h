@@ -170,7 +170,7 @@ const struct ca_node *readmit_former(struct install *in, const struct site *s);
 enum code readmit_note_seal_key(
     struct install *in, const struct site *s, struct err *e) MUST_CHECK;
 /* Sets *is_new, or halts and asks to delete a seal key that a thief may know.
- * requested: another administrator may have checked it for their request. */
+ * requested: a request admits the node, so its author may know the key. */
 enum code readmit_check_seal_key(struct install *in, const struct site *s,
     bool requested, bool *is_new, struct err *e) MUST_CHECK;
 /* Sets *is if this run is to lift a block, and then *lift. */

@@ -173,11 +173,21 @@ enum code readmit_check_seal_key(struct install *in, const struct site *s,
 	enum code rc = make_note(in, s, path, &note, e);
 
 	*is_new =
-	    rc == E_OK && (note.len == 0 || (requested && fs_is_absent(path)) ||
-			      (fs_read(path, note.len, &kept, NULL) == E_OK &&
+	    rc == E_OK &&
+	    (note.len == 0 || (fs_read(path, note.len, &kept, NULL) == E_OK &&
 				  span_eq(buf_span(&kept), buf_span(&note))));
 	if (rc != E_OK || *is_new)
 		return rc;
+	in->halted = true;
+	if (requested && fs_is_absent(path)) {
+		install_say(in, STEP_ASK,
+		    "the administrator who wrote the approval request must run "
+		    "this command, because only their operator directory can "
+		    "tell the new seal key of %s from a thief's. To begin "
+		    "again without them, delete the request",
+		    s->n->name);
+		return E_OK;
+	}
 	install_say(in, STEP_ASK,
 	    "%s has a seal key that a thief may know. Delete that and the "
 	    "node's volume, and the next run creates another",
@@ -188,7 +198,6 @@ enum code readmit_check_seal_key(struct install *in, const struct site *s,
 	    " && kubectl --context %s --namespace " DOMAIN_NAMESPACE
 	    " scale statefulset " DOMAIN_RELEASE " --replicas=1",
 	    SHELL_WORD(s->n->context), SHELL_WORD(s->n->context));
-	in->halted = true;
 	return E_OK;
 }
 
