@@ -136,6 +136,14 @@ PATH=$T/proxy:$PATH expect 6 "and apply waits for it" 'ask +whether east enforce
 must "a binding makes the node a cluster-admin" kubectl --context east create clusterrolebinding node \
 	--clusterrole=cluster-admin --serviceaccount=quorate-system:quorate
 expect 6 "which --prune does not accept" 'ask +the node in east may read the Secrets of every namespace' apply --dry-run --prune
+cat >"$T/proxy/kubectl" <<END
+#!/bin/bash
+[[ \$* == *status.allowed* ]] || exec "$PEER/kubectl" "\$@"
+review=\$(cat)
+[[ \$review != *quorate-system:quorate* ]] || { echo 'bad gateway' >&2; exit 1; }
+exec "$PEER/kubectl" "\$@" <<<"\$review"
+END
+PATH=$T/proxy:$PATH expect 6 "nor if only that review fails" 'ask +whether the node in east may read .* could not be checked: .*bad gateway' apply --dry-run --prune
 must "a binding gives every service account all permissions" kubectl --context east create clusterrolebinding all \
 	--clusterrole=cluster-admin --group=system:serviceaccounts
 check "which is as bad as no RBAC" wait_for 10 eval '[ "$(finding east)" = "rbac problem" ]'

@@ -421,10 +421,19 @@ static void check_access(struct install *in, const struct site *s)
 }
 
 /* A binding that is not the chart's may grant that.  check_access() has
- * reported a cluster that does not answer such a question. */
+ * told a user who may not ask such questions. */
 static void check_node_rights(struct install *in, const struct site *s)
 {
-	if (kubectl_check_account(&s->kubectl, DOMAIN_RELEASE) == ACCESS_OPEN)
+	struct err why = {0};
+	enum kubectl_access access =
+	    kubectl_check_account(&s->kubectl, DOMAIN_RELEASE, &why);
+
+	if (access == ACCESS_UNKNOWN)
+		install_say(in, STEP_KEPT,
+		    "whether the node in %s may read the Secrets of every "
+		    "namespace could not be checked: %s",
+		    s->n->name, why.text);
+	else if (access == ACCESS_OPEN)
 		install_say(in, STEP_KEPT,
 		    "the node in %s may read the Secrets of every namespace, "
 		    "which the chart does not grant. Remove the "

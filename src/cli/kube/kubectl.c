@@ -330,13 +330,13 @@ enum kubectl_access kubectl_check_access(
 }
 
 enum kubectl_access kubectl_check_account(
-    const struct kubectl *k, const char *account)
+    const struct kubectl *k, const char *account, struct err *why)
 {
 	char user[256];
 
 	(void)snprintf(
 	    user, sizeof(user), "system:serviceaccount:%s:%s", k->ns, account);
-	return check_right(k, user, "", "get", &(struct err){0});
+	return check_right(k, user, "", "get", why);
 }
 
 /* ---- Programs in a pod ---- */

@@ -67,7 +67,7 @@ enum kubectl_access kubectl_check_access(
     const struct kubectl *k, struct err *why);
 /* May that service account of k->ns read the Secrets of all namespaces? */
 enum kubectl_access kubectl_check_account(
-    const struct kubectl *k, const char *account);
+    const struct kubectl *k, const char *account, struct err *why);
 
 /* command: at most 6 words, then NULL.  p has its input and output. */
 struct kubectl_process;
