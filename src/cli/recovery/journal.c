@@ -256,8 +256,7 @@ static enum code submit_path(
 		return rc;
 	rc = journal_copy_walk(path, submit, w, &w->damaged, e);
 	terminal_waited();
-	if (w->records == 0 && (rc == E_NOTFOUND || rc == E_INVAL) &&
-	    (has_crls || !needed))
+	if (w->records == 0 && rc == E_NOTFOUND && (has_crls || !needed))
 		rc = E_OK;
 	return rc == E_OK && has_crls ? submit_crls(w, path, e) : rc;
 }

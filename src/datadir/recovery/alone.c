@@ -36,10 +36,8 @@ static void add_suspensions(json_t *facts, const char *dir)
 	    json_object_get(facts, "suspended_nodes"), &damaged,
 	    &(struct err){0});
 
-	/* The last two mean that there is no journal, or an empty one. */
 	json_set(facts, "suspensions_known",
-	    json_boolean(
-		!damaged && (rc == E_OK || rc == E_NOTFOUND || rc == E_INVAL)));
+	    json_boolean(!damaged && (rc == E_OK || rc == E_NOTFOUND)));
 }
 
 static enum code open_voter(struct offline *node, const char *dir,

@@ -50,7 +50,7 @@ enum code journal_copy_walk(const char *path, journal_copy_fn *fn, void *arg,
 		return rc;
 	*damaged = journal_is_damaged(j);
 	if (journal_count(j) == 0)
-		rc = err_set(e, E_INVAL,
+		rc = err_set(e, E_NOTFOUND,
 		    "%s has no journal record: give the node's data "
 		    "directory, or its " DATADIR_JOURNAL,
 		    file);

@@ -11,7 +11,8 @@ typedef enum code journal_copy_fn(
 
 /* Calls fn for each readable record, oldest first, and changes no file.  path:
  * a data directory, or its journal file.  *damaged: records are missing.
- * Errors: E_NOTFOUND, E_INVAL (it is no journal), E_IO, E_NOMEM, and fn's. */
+ * Errors: E_NOTFOUND (no file, or no record), E_INVAL (it is no regular file),
+ * E_IO, E_NOMEM, and fn's. */
 enum code journal_copy_walk(const char *path, journal_copy_fn *fn, void *arg,
     bool *damaged, struct err *e) MUST_CHECK;
 
