@@ -1,6 +1,7 @@
 /* upgrade.c -- quorate upgrade: the feature level, and who blocks the next. */
 #include "cli/certs/cutoff.h"
 #include "cli/change/change.h"
+#include "cli/change/foresight.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 
@@ -202,10 +203,20 @@ static void stage_level(struct session *s, uint32_t level)
 	cutoff_tell(s->err, s, s->change->commands, 1);
 }
 
+static void tell_cost(struct session *s, uint32_t level)
+{
+	const struct ca_view *v;
+	struct err why = {0};
+
+	if (session_trust(s, &v, &why) == E_OK)
+		stage_level(s, level);
+	else
+		foresight_tell_unknown(s->err, &why);
+}
+
 static enum code run_status(struct cli_args *a, struct err *e)
 {
 	json_auto_t *members = json_array();
-	const struct ca_view *v;
 	struct session *s;
 	struct report r;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
@@ -214,9 +225,8 @@ static enum code run_status(struct cli_args *a, struct err *e)
 	    (rc = report_make(&r, s, ca_level_max(), e)) != E_OK ||
 	    (rc = add_members(members, &r, e)) != E_OK)
 		return rc;
-	if (r.next >= CA_LEVEL_1_4 && r.blocking == 0 &&
-	    session_trust(s, &v, NULL) == E_OK)
-		stage_level(s, r.next);
+	if (r.next >= CA_LEVEL_1_4 && r.blocking == 0)
+		tell_cost(s, r.next);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I, s:o, s:b, s:O}", "level",
 		    (json_int_t)r.level, "next_level",

@@ -27,17 +27,20 @@ bool session_lacks_voters(const struct node_status *st)
 	return !st->quorum.yes && missing >= (voters + 1) / 2 && missing > 0;
 }
 
-/* "node 2 (west), node 3 (south)" */
-static void name_missing(
+/* Appends "node 2 (west), node 3 (south)", and returns their number. */
+static size_t name_missing(
     const struct node_status *st, bool suspended, struct buf *names)
 {
+	size_t n = 0;
+
 	for (size_t i = 0; i < st->members_n; i++)
 		if (is_missing(&st->members[i]) &&
 		    st->members[i].suspended.yes == suspended)
 			buf_printf(names, "%snode %llu (%.63s)",
-			    names->len > 0 ? ", " : "",
+			    n++ > 0 ? ", " : "",
 			    (unsigned long long)st->members[i].id,
 			    st->members[i].cluster);
+	return n;
 }
 
 /* Does the reason of any server have these words of OpenSSL's? */
@@ -80,7 +83,7 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 {
 	CLEANUP(buf_free) struct buf names = {0};
 	CLEANUP(node_status_freep) struct node_status *status = NULL;
-	size_t missing, voters;
+	size_t missing, voters, n;
 
 	/* Exhausted: a node refused what it could not have logged. */
 	if ((rc != E_UNAVAILABLE && rc != E_EXHAUSTED) ||
@@ -89,15 +92,16 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 	voters = count_voters(status, &missing);
 	if (!session_lacks_voters(status))
 		return rc;
-	name_missing(status, false, &names);
-	if (names.len == 0) {
-		name_missing(status, true, &names);
+	if ((n = name_missing(status, false, &names)) == 0) {
+		n = name_missing(status, true, &names);
 		err_set(e, rc,
 		    "there is no quorum: %s sees %zu of %zu voters, and %.*s "
-		    "is suspended. Start it only to lift that; quorate status "
+		    "%s only to lift that; quorate status "
 		    "has the next step",
 		    client_answered(s->client), voters - missing, voters,
-		    SPAN_ARG(buf_span(&names)));
+		    SPAN_ARG(buf_span(&names)),
+		    n > 1 ? "are suspended. Start them"
+			  : "is suspended. Start it");
 	} else if (!names.failed) {
 		err_set(e, rc,
 		    "there is no quorum: %s sees %zu of %zu voters, and more "
@@ -105,9 +109,7 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 		    "status says what works meanwhile",
 		    client_answered(s->client), voters - missing, voters,
 		    (int)names.len, (const char *)names.p,
-		    memchr(names.p, ',', names.len) != NULL
-			? ", or enough of them for a majority"
-			: "");
+		    n > 1 ? ", or enough of them for a majority" : "");
 	}
 	return rc;
 }
