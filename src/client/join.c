@@ -159,6 +159,7 @@ enum code join_token_format(
 
 struct join {
 	struct client *client;
+	const atomic_bool *give_up; /* or NULL */
 };
 
 enum code join_open(struct join **out, const char *const *servers, size_t n,
@@ -186,6 +187,12 @@ void join_close(struct join *j)
 		return;
 	client_close(j->client);
 	free(j);
+}
+
+void join_in_background(struct join *j, const atomic_bool *give_up)
+{
+	j->give_up = give_up;
+	client_in_background(j->client, give_up);
 }
 
 void join_answer_free(struct join_answer *a)
@@ -252,7 +259,8 @@ enum code join_poll(
 		/* A refusal says more than a server that is away. */
 		if (rc != E_OK && (first == E_OK || first == E_UNAVAILABLE))
 			first = err_set(e, rc, "%s", one.text);
-		if (out->approved && out->api_cert.len > 0)
+		if ((out->approved && out->api_cert.len > 0) ||
+		    (j->give_up != NULL && atomic_load(j->give_up)))
 			break;
 	}
 	if (out->approved || out->heard > 0)

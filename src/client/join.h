@@ -40,6 +40,8 @@ struct join;
 enum code join_open(struct join **out, const char *const *servers, size_t n,
     const uint8_t root_sha256[SHA256_LEN], struct err *e) MUST_CHECK;
 void join_close(struct join *j); /* NULL is fine */
+/* Once *give_up is set, join_poll() waits half a second at most. */
+void join_in_background(struct join *j, const atomic_bool *give_up);
 
 struct join_answer {
 	bool approved;
@@ -51,8 +53,8 @@ struct join_answer {
 void join_answer_free(struct join_answer *a);
 
 #define JOIN_ASK_MS 500
-/* Post request (the JSON body) to every server once.  Blocks: at most about
- * one second for each that does not answer.  Ask every JOIN_ASK_MS until
+/* Post request (the JSON body) to every server once.  Blocks: up to ten
+ * seconds for each that does not answer.  Ask every JOIN_ASK_MS until
  * approved with an api_cert.  Errors: what most servers said if none took it:
  * E_UNAVAILABLE, E_UNAUTH (token unknown or expired), E_CONFLICT. */
 enum code join_poll(struct join *j, struct span request,

@@ -125,6 +125,8 @@ static enum code open_asked(struct node *n, struct asked *a, struct err *e)
 	if (rc == E_OK && p->servers.n > 0)
 		rc = join_open(&a->nodes, (const char *const *)p->servers.v,
 		    p->servers.n, p->root_sha256, e);
+	if (a->nodes != NULL)
+		join_in_background(a->nodes, &n->stop);
 	if (rc == E_OK && a->nodes == NULL && a->operator== NULL)
 		rc = err_set(e, E_INVAL,
 		    "kubernetes.identity is not set: the first node of a "

@@ -42,6 +42,7 @@ struct api_cert {
 	size_t first;      /* in the view's nodes: whom to ask first */
 	pthread_t thread;
 	bool thread_runs; /* it ends by itself; heard_run joins it */
+	atomic_bool closing;
 };
 
 bool api_cert_there(const struct node *n)
@@ -388,6 +389,8 @@ static enum code open_join(struct node *n, struct err *e)
 			servers[k++] = token->v[i];
 	sha256_of(root, n->view->root_cert);
 	rc = join_open(&n->api_cert->join, servers, k, root, e);
+	if (rc == E_OK)
+		join_in_background(n->api_cert->join, &n->api_cert->closing);
 	for (size_t i = 0; i < JOIN_SERVERS_MAX; i++)
 		buf_free(&names[i]);
 	return rc;
@@ -546,7 +549,8 @@ void api_cert_close(struct node *n)
 
 	if (a == NULL)
 		return;
-	while (a->thread_runs) { /* a few seconds at most */
+	atomic_store(&a->closing, true);
+	while (a->thread_runs) {
 		(void)inbox_wait(n, 100);
 		inbox_run(n);
 	}

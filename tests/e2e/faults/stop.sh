@@ -77,6 +77,35 @@ rm south/node/late
 ends_cleanly south
 check "after it saved the certificate" not cmp -s api-before.pem south/node/api.pem
 
+# ---- Servers that stall ----
+
+# It finishes the TLS handshake, notes a request in the file asked, and never answers.
+stalls_as() { # node
+	"${TIED[@]}" python3 -c 'import pathlib, socket, ssl, sys
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain("new/tls.crt", "new/tls.key")
+server, kept = tls.wrap_socket(socket.create_server((sys.argv[1], 8444)), server_side=True), []
+pathlib.Path(sys.argv[1]).touch()
+while True:
+    kept.append(server.accept()[0])
+    kept[-1].recv(1)
+    pathlib.Path("asked").touch()' "${ADDR[$1]}" &
+	stalled+=($!)
+	wait_for 20 test -e "${ADDR[$1]}"
+}
+for node in west east; do
+	must "$node is stopped" node_stop $node
+	must "and a server stalls at its address" stalls_as $node
+done
+cp api-before.pem south/node/api.pem
+node_start south
+must "the witness node asks for a certificate" wait_for 60 test -e asked
+kill -TERM "${PID[south]}"
+ends_cleanly south
+kill "${stalled[@]}" && wait "${stalled[@]}"
+node_start west
+must "west starts again" wait_for 20 port_open "${ADDR[west]}" 9090
+
 # ---- Further signals ----
 
 end=$((SECONDS + 15))
