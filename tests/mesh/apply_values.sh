@@ -82,9 +82,26 @@ same "and leaves the note as it was" '{"kind":"Service"}' \
 must "the installer syncs again" helm upgrade quorate rendered/chart --kube-context west --namespace quorate-system --reuse-values
 same "which leaves the controller's marks" '[["lb.example/cleanup"],"7"]' "$(balancer)"
 
+# ---- The seal key's rotation, under GitOps ----
+
+edit 's/^install: {/&by: gitops, /; s/^  west: {/&values: {sealKey: {key: second, previousKey: key}}, /'
+syncs() { helm upgrade quorate rendered/chart --kube-context "$1" --namespace quorate-system --force-conflicts --values "rendered/$1/values/quorate.yaml"; }
+expect 6 "a seal key that the Secret lacks is not to be committed" 'in west has no entry second, .* before you commit rendered/' run
+cp "$T/said" "$T/kept"
+check "so no sync is asked for" no_match 'controller sync .* to cluster west' "$T/kept"
+expect 6 "and Helm does not get it either" 'in west has no entry second' with_file 's/by: gitops, //' run
+must "the key is added" ours west patch secret quorate-seal --patch "stringData: {second: '$(openssl rand -hex 32)'}"
+expect 6 "then the controller may sync it" 'controller sync .* to cluster west' run
+for c in west east; do must "it syncs $c" syncs $c; done
+check "the node changes to that key" wait_for 60 grep 'seal_key_changed.*second' "$T/log/west"
+must "the former key is deleted" ours west patch secret quorate-seal --patch 'data: {key: null}'
+must "the node restarts" ours west delete pod quorate-0
+check "and works without it" wait_for 90 eval 'run | grep "install Istio in east"'
 
 # ---- An outage ----
 
+edit 's/by: gitops, //'
+expect 6 "Helm takes over again" 'install Istio in east' run --prune --drop-values
 must "an object is edited in east" ours east patch networkpolicy quorate --type json --patch '[{"op": "add", "path": "/spec/ingress/-", "value": {}}]'
 must "and west's node is stopped" eval 'ours west scale statefulset quorate --replicas=0 && ours west delete pod quorate-0 --ignore-not-found'
 must "so there is no quorum" wait_for 60 eval 'q status -o json --server "$NET.101" | holds ".quorum == false"'

@@ -241,6 +241,35 @@ static enum code give_seal_key(
 	return give_new_seal_key(in, s, values, e);
 }
 
+/* A restart with a key that the Secret lacks would cost two voters their
+ * quorum.  give_seal_key() deals with a Secret that is missing. */
+static enum code hold_unknown_seal_key(
+    struct install *in, struct site *s, struct err *e)
+{
+	json_auto_t *values = objects_node_values(in->f, s->n), *secret = NULL;
+	const json_t *seal = json_object_get(values, "sealKey");
+	const char *key = output_string(seal, "key");
+	const char *now =
+	    s->has_chart ? strrchr(s->node.config.seal_key_file, '/') : NULL;
+	enum code rc;
+
+	if (key[0] == '\0' || (now != NULL && strcmp(now + 1, key) == 0) ||
+	    strcmp(output_string(seal, "secretName"), OBJECTS_SEAL_SECRET) != 0)
+		return E_OK;
+	rc =
+	    kubectl_get(&s->kubectl, "secret", OBJECTS_SEAL_SECRET, &secret, e);
+	s->held = rc == E_OK && !json_has(json_object_get(secret, "data"), key);
+	if (s->held)
+		install_say(in, STEP_ASK,
+		    "the Secret " OBJECTS_SEAL_SECRET " in %s has no entry %s, "
+		    "so the node would not start with that sealKey.key. Add "
+		    "the entry or correct the file%s",
+		    s->n->name, key,
+		    in->f->install.gitops ? ", before you commit rendered/"
+					  : "");
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 /* ---- GitOps ---- */
 
 static bool is_enabled(const json_t *values, const char *part)
@@ -336,6 +365,8 @@ static enum code prepare(struct install *in, struct site *s, struct err *e)
 		return rc;
 	/* The step files may not have reached the cluster. */
 	omitted_keep_deny_rules(in, s, NULL);
+	if (!s->held && (rc = hold_unknown_seal_key(in, s, e)) != E_OK)
+		return rc;
 	in->halted = s->held && (!s->has_chart || !in->founded);
 	if (!s->held)
 		rc = give_chart(in, s, e);

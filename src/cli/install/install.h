@@ -43,7 +43,7 @@ struct site {
 	struct mesh mesh; /* if has_mesh */
 	bool has_mesh;
 	bool restarted; /* this run has changed the pod of a node that ran */
-	bool held; /* its rendered values stay, because the file lacks some */
+	bool held; /* its chart keeps its values, which the file would harm */
 	bool unsealed; /* it has no seal key, and may not get one */
 };
 
