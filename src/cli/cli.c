@@ -336,7 +336,8 @@ static int flushed(const struct cli_args *a, int status)
 {
 	if (fflush(a->out) == 0 && !ferror(a->out))
 		return status;
-	fprintf(a->err, "quorate: cannot write the output\n");
+	fprintf(a->err, "quorate: cannot write the output%s\n",
+	    status == EXIT_DONE ? ", although the command has succeeded" : "");
 	return EXIT_FAILED;
 }
 

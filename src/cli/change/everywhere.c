@@ -188,7 +188,8 @@ static enum code report_lacking(FILE *f, json_t *found,
 }
 
 static enum code name_missing(struct client *c, const bool *published,
-    unsigned waited_s, const char *done, struct err *e)
+    enum everywhere_what what, unsigned waited_s, const char *done,
+    struct err *e)
 {
 	CLEANUP(buf_free) struct buf names = {0};
 	enum code rc;
@@ -198,9 +199,12 @@ static enum code name_missing(struct client *c, const bool *published,
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
 			    client_server_name(c, i));
 	rc = err_set(e, E_UNAVAILABLE,
-	    "%s, but after %u s these nodes have not published it or are "
+	    "%s, but after %u s these nodes have not %s or are "
 	    "unreachable: %.*s; `quorate status` shows why",
-	    done, waited_s, (int)names.len, (const char *)names.p);
+	    done, waited_s,
+	    what == EVERYWHERE_JOURNALS ? "merged their journals"
+					: "published it",
+	    (int)names.len, (const char *)names.p);
 	return rc;
 }
 
@@ -239,7 +243,7 @@ enum code everywhere_wait_lacking(struct session *s, uint64_t index,
 	rc = report_lacking(s->err, found, what, done, lacking, e);
 	json_decref(found);
 	if (missing > 0)
-		rc = name_missing(c, published, spent_s, done, e);
+		rc = name_missing(c, published, what, spent_s, done, e);
 	client_close(c);
 	return rc;
 }

@@ -80,7 +80,7 @@ static const char *const fields[FIELDS] = {
     [CRL_MAP] = VOLUME(CRL_DIR, SOURCE) VOLUME(CRL_FILE, SOURCE),
     [ROOT_MAP] = VOLUME("/var/run/secrets/istio", SOURCE),
     [RUNNING] = STARTED("containerStatuses") STARTED("initContainerStatuses"),
-    [CRL_SUB_PATH] = MOUNT(CRL_DIR, "{{if .subPath}}y{{end}}")
+    [CRL_SUB_PATH] = MOUNT(CRL_DIR, "{{if or .subPath .subPathExpr}}y{{end}}")
 	MOUNT(CRL_FILE, "y"),
     [AUDIENCE] = VOLUME("/var/run/secrets/tokens",
 	PROJECTED("serviceAccountToken",
