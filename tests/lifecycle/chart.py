@@ -9,7 +9,7 @@ import secrets
 from . import commands, kubernetes, partner, web
 from .kubernetes import BALANCER, CLAIM, HERE, NAMESPACE, NET, POD
 from .model import TRUST_DOMAIN
-from .violation import Violation
+from .violation import Violation, check_stop
 
 CHART = "deploy/helm/quorate"
 SEAL_SECRET = f"/api/v1/namespaces/{NAMESPACE}/secrets/seal"
@@ -17,10 +17,6 @@ SEAL_SECRET = f"/api/v1/namespaces/{NAMESPACE}/secrets/seal"
 
 def image(release):
     return f"quorate-{release or 'new'}"
-
-
-def writes_deny_rules(node):
-    return not node.before_1_2 and not node.witness
 
 
 class HelmReleases:
@@ -42,6 +38,7 @@ class HelmReleases:
         self.seals = {}  # the values below sealKey
         self.owners = {}  # the node whose data is on the volume
         self.revisions = {}  # the release of quorate in each revision of the Helm release
+        self.without_istiod = set()  # the names of those whose standby has stopped
         self.started = {}  # for each running node, the size of its log before it started
 
     def cluster(self, node):
@@ -58,6 +55,9 @@ class HelmReleases:
         tools = [self.w.tools / "cut.so", self.w.tools / "skew.so", cluster.folder / "clock"]
         wrappers = {f"usr/local/bin/{file.name}": HERE / "in_pod.sh" for file in programs}
         return wrappers | {f"usr/local/lib/{file.name}": file for file in programs + tools}
+
+    def writes_deny_rules(self, node):
+        return not (node.before_1_2 or node.witness or node.name in self.without_istiod)
 
     # ---- Helm
 
@@ -78,7 +78,7 @@ class HelmReleases:
         if partner.is_supported(self.w, node):
             values += ["config.outside.bundle_interval_s=1", "federation.host=bundle.test"]
             values += ["federation.spiffe=true"] * (not node.witness)
-        values += ["denyRules.enabled=true"] * writes_deny_rules(node)
+        values += ["denyRules.enabled=true"] * self.writes_deny_rules(node)
         values += ["proxyFrom=proxy"] * bool(self.w.proxy and not node.before_1_2)
         values += [f"sealKey.{k}={v}" for k, v in self.seals.get(node.name, {}).items()]
         return [chart if chart.exists() else HERE.parents[1] / CHART, "--set", ",".join(values)]
@@ -87,6 +87,7 @@ class HelmReleases:
         if self.revisions.pop(node.name, None):
             self.helm(node, "uninstall")
         self.seals.pop(node.name, None)
+        self.without_istiod.discard(node.name)
 
     def change_release(self, node, *settings):
         """docs/how-to/upgrade.md.  The machine is off, so that the former release never starts."""
@@ -95,6 +96,8 @@ class HelmReleases:
         cluster.scale(1)
         if node.before_1_2:
             self.seals.pop(node.name, None)
+        if node.release:  # its values are those of an earlier revision, or the defaults
+            self.without_istiod.discard(node.name)
         if node.release in (None, revisions[-1]):
             values = [*self.chart_and_values(node), *settings]
             self.helm(node, "upgrade", *values, "--reset-then-reuse-values")
@@ -103,6 +106,15 @@ class HelmReleases:
         else:
             self.helm(node, "upgrade", *self.chart_and_values(node))
         revisions.append(node.release)
+
+    def set_standby(self, node, runs):
+        """What deploy/istio/standby.sh does to the node's chart.  The node is stopped."""
+        self.w.note(f"the standby in {node.name} {'starts' if runs else 'stops'}")
+        (self.without_istiod.discard if runs else self.without_istiod.add)(node.name)
+        value = str(runs).lower()
+        self.change_release(node, "--set", f"istiod={value},denyRules.enabled={value}")
+        for name in () if runs else ("quorate-deny", "quorate-deny-waypoints"):
+            self.cluster(node).api("DELETE", f"{kubernetes.POLICIES}/{name}")
 
     # ---- What commands are told
 
@@ -197,7 +209,7 @@ class HelmReleases:
     sent_to_proxies = published
 
     def deny_rules(self, node):
-        if not writes_deny_rules(node):
+        if not self.writes_deny_rules(node):
             return None
         policy = self.cluster(node).api("GET", kubernetes.DENY_POLICY)
         rules = policy["spec"]["rules"] if policy and policy["spec"]["action"] == "DENY" else []
@@ -255,7 +267,7 @@ class HelmReleases:
     def stop(self, node, how="stop"):
         self.w.note(f"{how} {node.name}")
         cluster, node.running = self.cluster(node), False
-        del self.started[node]
+        offset = self.started.pop(node)
         if how == "kill":
             cluster.power_off()
             cluster.api("DELETE", f"{POD}?gracePeriodSeconds=0")
@@ -263,6 +275,8 @@ class HelmReleases:
         cluster.power_on()
         if not cluster.wait_until_gone(POD):
             raise Violation("L3", f"{node.name} does not stop", node)
+        for status in re.findall(r"(?m)^quorated: ended with (-?\d+)", self.log_from(node, offset)):
+            check_stop(node, int(status))
 
     def set_reserve(self, node, size):
         self.change_release(node, "--set", f"config.store.reserve={size}")

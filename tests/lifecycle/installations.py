@@ -12,7 +12,7 @@ import subprocess
 from . import commands, hsm, partner, web
 from .chart import HelmReleases
 from .model import TRUST_DOMAIN
-from .violation import Violation
+from .violation import Violation, check_stop
 
 SEAL_KEY_SECTION = re.compile(r"(?m)^seal_key:\n(  .*\n)*")
 STORE_SECTION = re.compile(r"(?m)^store:\n(  .*\n)*")
@@ -223,6 +223,7 @@ class DataDirectories:
             process.kill()
             process.wait()
             raise Violation("L3", f"{node.name} does not stop", node) from None
+        check_stop(node, process.returncode)
 
     def set_reserve(self, node, size):
         """The node is stopped."""

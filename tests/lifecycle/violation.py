@@ -1,5 +1,7 @@
 """What a check finds."""
 
+import signal
+
 
 class Violation(Exception):
     """An invariant does not hold.  A check yields it; a procedure that cannot go on raises it."""
@@ -17,3 +19,10 @@ class HistoryEnds(Exception):
 
 class Refused(Exception):
     """A client got no certificate."""
+
+
+def check_stop(node, status):
+    """A shell reports a signal as 128 more than its number.  Past releases could crash."""
+    number = -status if status < 0 else status - 128
+    if number > 0 and number not in (signal.SIGTERM, signal.SIGKILL) and not node.release:
+        raise Violation("L3", f"{node.name} crashes with signal {number} as it stops", node)

@@ -18,6 +18,7 @@ from . import (
     recovery,
     revocation,
     seal_key,
+    standby,
     start,
     suspension,
     upgrade,
@@ -126,6 +127,7 @@ TABLE = [
     Procedure("rejoin", 3, recovery.rejoin, recovery.can_rejoin),
     Procedure("log-skip", 1, recovery.skip_entry, recovery.can_skip_entry),
     Procedure("submit-journal", 5, recovery.submit_journal, recovery.can_submit_journal),
+    Procedure("switch-standby", 3, standby.switch, standby.can_switch, CHART),
     # Upgrades
     Procedure("upgrade-node", 9, upgrade.upgrade_node, upgrade.can_upgrade_node, UPGRADED),
     Procedure("roll-back-node", 2, upgrade.roll_back_node, upgrade.can_roll_back_node, UPGRADED),
