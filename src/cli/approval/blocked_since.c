@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "ca/apply/suspend.h"
 #include "ca/model/heirs.h"
 #include "cli/answers/log_answers.h"
 #include "cli/change/order.h"
@@ -23,27 +24,42 @@ static bool admits(const struct ca_envelope *env, const struct span *cluster)
 	return false;
 }
 
-static enum code check_commands(const struct ca_envelope *request,
-    const struct ca_envelope *later, struct err *e)
+static enum code check_cluster(const struct ca_envelope *request,
+    struct span cluster, const char *event, struct err *e)
 {
-	for (const struct ca_admin *c = later->commands;
-	     c < later->commands + later->commands_n; c++)
-		if (c->kind == CA_ADMIN_REVOKE &&
-		    c->u.revoke.by == CA_REVOKE_CLUSTER &&
-		    admits(request, &c->u.revoke.what))
-			return err_set(e, E_CONFLICT,
-			    "the approval request %s in cluster "
-			    "%.*s, which was blocked after the request was "
-			    "written; if you still trust that cluster, run "
-			    "the original command again",
-			    request->commands->kind == CA_ADMIN_DELEGATE
-				? "certifies a key"
-				: "admits a node",
-			    SPAN_ARG(c->u.revoke.what));
-	return E_OK;
+	if (!admits(request, &cluster))
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "the approval request %s in cluster %.*s, %s after the request was "
+	    "written; if you still trust that cluster, run the original "
+	    "command again",
+	    request->commands->kind == CA_ADMIN_DELEGATE ? "certifies a key"
+							 : "admits a node",
+	    SPAN_ARG(cluster), event);
 }
 
-static enum code check_row(
+static enum code check_command(const struct ca_view *v,
+    const struct ca_envelope *request, const struct ca_admin *later,
+    struct err *e)
+{
+	const struct ca_suspend *s = ca_suspension_in(later, 1);
+	enum code rc = E_OK;
+
+	if (later->kind == CA_ADMIN_REVOKE &&
+	    later->u.revoke.by == CA_REVOKE_CLUSTER)
+		return check_cluster(
+		    request, later->u.revoke.what, "which was blocked", e);
+	for (size_t i = 0; rc == E_OK && s != NULL && i < s->n; i++) {
+		const struct ca_node *n = ca_view_node(v, s->nodes[i]);
+
+		if (n != NULL)
+			rc = check_cluster(
+			    request, n->cluster, "whose node was suspended", e);
+	}
+	return rc;
+}
+
+static enum code check_row(const struct ca_view *v,
     const struct ca_envelope *request, const json_t *row, struct err *e)
 {
 	CLEANUP(wire_freep) struct wire_memory *mem = NULL;
@@ -57,14 +73,16 @@ static enum code check_row(
 	if ((en = malloc(sizeof(*en))) == NULL)
 		return err_nomem(e);
 	rc = wire_entry_decode(t.raw, en, &mem, e);
-	if (rc == E_OK && en->kind == CA_ADMIN)
-		rc = check_commands(request, &en->u.admin, e);
+	for (size_t i = 0;
+	     rc == E_OK && en->kind == CA_ADMIN && i < en->u.admin.commands_n;
+	     i++)
+		rc = check_command(v, request, &en->u.admin.commands[i], e);
 	free(en);
 	return rc;
 }
 
-enum code blocked_since_check(
-    struct session *s, const struct ca_envelope *request, struct err *e)
+enum code blocked_since_check(struct session *s, const struct ca_view *v,
+    const struct ca_envelope *request, struct err *e)
 {
 	json_auto_t *rows = json_array();
 	json_t *journal;
@@ -81,6 +99,6 @@ enum code blocked_since_check(
 	    (unlogged != NULL && json_array_extend(rows, unlogged) != 0))
 		return err_nomem(e);
 	for (size_t i = 0; rc == E_OK && i < json_array_size(rows); i++)
-		rc = check_row(request, json_array_get(rows, i), e);
+		rc = check_row(v, request, json_array_get(rows, i), e);
 	return rc;
 }

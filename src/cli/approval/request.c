@@ -222,7 +222,8 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 		rc = session_trust(s, &r->v, e);
 	if (rc == E_OK)
 		rc = check(r, s, e);
-	return rc == E_OK && !r->logged ? blocked_since_check(s, env, e) : rc;
+	return rc == E_OK && !r->logged ? blocked_since_check(s, r->v, env, e)
+					: rc;
 }
 
 /* ---- What it says ---- */

@@ -8,6 +8,36 @@
 #include "cli/session/audit.h"
 #include "cli/session/standing.h"
 
+struct following {
+	uint64_t node;
+	bool *suspended;
+};
+
+/* It matches nothing, so that it sees every envelope, oldest first. */
+static bool follow_suspension(const struct ca_envelope *env, const void *arg)
+{
+	const struct following *q = arg;
+	const struct ca_admin *c = env->commands;
+
+	if (c->kind != CA_ADMIN_SUSPEND && c->kind != CA_ADMIN_LIFT_SUSPENSION)
+		return false;
+	for (size_t i = 0; i < c->u.suspend.n; i++)
+		if (c->u.suspend.nodes[i] == q->node)
+			*q->suspended = c->kind == CA_ADMIN_SUSPEND;
+	return false;
+}
+
+/* The state drops final suspensions to make room, but the log has them. */
+static enum code ended_suspended(
+    struct session *s, uint64_t node, bool *was, struct err *e)
+{
+	uint64_t index;
+	enum code rc = find_act(
+	    s, follow_suspension, &(struct following){node, was}, &index, e);
+
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 enum code distrust_find(
     struct session *s, const char *cluster, enum distrust *out, struct err *e)
 {
@@ -31,9 +61,10 @@ enum code distrust_find(
 		*out = DISTRUST_SUSPENDED;
 	else if (block_row_find(blocks, &block, NULL))
 		*out = DISTRUST_BLOCKED;
-	else
+	else if (suspended || member == NULL || !member->removed ||
+		 (rc = ended_suspended(s, member->id, &suspended, e)) == E_OK)
 		*out = suspended ? DISTRUST_STOLEN : DISTRUST_NONE;
-	return E_OK;
+	return rc;
 }
 
 static bool has_revoked_issuer(const struct ca_view *v, uint64_t node)
