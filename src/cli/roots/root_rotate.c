@@ -439,7 +439,7 @@ static enum code say(
 		rc = session_trust(r->s, &v, e);
 	if (rc == E_OK && (rc = rotation_note_drop(r->s, e)) == E_OK)
 		rc = datadir_drop(r->s->dir, BEGUN, e);
-	if (rc == E_OK && step < 3)
+	if (rc == E_OK)
 		rc = root_next_drop_csr(r->s, e);
 	if (rc != E_OK)
 		return rc;
@@ -462,12 +462,15 @@ static enum code say(
 	return E_OK;
 }
 
-static bool only_names_key(const char *key_dir)
+/* Step 1 may have been given the same key again. */
+static bool names_former_key(const char *key_dir)
 {
-	CLEANUP(pki_wipe) struct buf file = {0};
+	CLEANUP(pki_wipe) struct buf file = {0}, now = {0};
 
 	return datadir_get(key_dir, LAST_KEY, &file, NULL) == E_OK &&
-	       key_uri_is(buf_span(&file));
+	       key_uri_is(buf_span(&file)) &&
+	       datadir_get(key_dir, "root.key", &now, NULL) == E_OK &&
+	       !span_eq(buf_span(&file), buf_span(&now));
 }
 
 static enum code say_complete(struct rotation *r, struct err *e)
@@ -480,7 +483,7 @@ static enum code say_complete(struct rotation *r, struct err *e)
 
 static enum code drop_last_key(const struct rotation *r, struct err *e)
 {
-	if (only_names_key(r->s->key_dir))
+	if (names_former_key(r->s->key_dir))
 		fputs("The previous root's key is still in its HSM or KMS. "
 		      "Delete it there.\n",
 		    r->a->err);
