@@ -264,6 +264,12 @@ static bool keeps_journal(const struct lost *l)
 
 static bool may_be_stolen(const struct lost *l, const struct ca_node *n)
 {
+	const struct ca_view *v = l->recovery.view;
+
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == n->id &&
+		    comes_back(l, &v->issuers[i]))
+			return true;
 	return is_suspended(l, n) || l->issuers_revoked > 0;
 }
 

@@ -326,6 +326,18 @@ static bool rewrite(
 	return changed;
 }
 
+bool servers_file_has_member(const struct session *s, const struct ca_view *v)
+{
+	CLEANUP(buf_free) struct buf text = {0};
+	bool has = false;
+
+	servers_file_read(s, &text);
+	for (size_t i = 0; i < v->nodes_n; i++)
+		has |= !v->nodes[i].removed &&
+		       lists_node(buf_span(&text), &v->nodes[i]);
+	return has;
+}
+
 void servers_file_follow(
     const struct session *s, const struct ca_view *v, bool confirmed)
 {

@@ -384,7 +384,10 @@ static enum code read_trust(
 		newest_head_note(s, &is.head);
 	if (rc == E_OK && !s->unkept && !s->following)
 		rc = keep(s, *out, head, e);
-	if (rc == E_OK && !s->unkept && s->key != NULL) {
+	/* A mere look at a copy, as in a drill, must not redirect the
+	 * directory. */
+	if (rc == E_OK && !s->unkept && s->key != NULL &&
+	    (!s->following || s->listed || servers_file_has_member(s, *out))) {
 		servers_file_follow(s, *out, s->proved || vouched);
 		servers_expected_prune(s, *out);
 		/* It has asked one node, perhaps a stolen one, for its own
