@@ -23,6 +23,13 @@ static bool is_to_start(const json_t *m)
 	return is_away(m) && !says(m, "suspended");
 }
 
+/* A thief writes what a suspended node says. */
+static bool is_believed(const json_t *m)
+{
+	return !has(m, "state", "removed") && !says(m, "suspended") &&
+	       !says(m, "shunned");
+}
+
 static bool is_idle(const json_t *m)
 {
 	return (has(m, "state", "voter") || has(m, "state", "learner")) &&
@@ -89,7 +96,8 @@ static bool read_members(struct health_facts *f, const json_t *members)
 				    promise_of(m, PROMISE_issuance), "cause");
 			f->idle_why_node = (unsigned long long)number(m, "id");
 		}
-		f->any_issues |= says(m, "issuing");
+		f->any_issues |=
+		    says(m, "issuing") && (says(m, "self") || is_believed(m));
 		f->removed |= says(m, "self") && has(m, "state", "removed");
 	}
 	return name_nodes(&f->away, members, is_away) &&
@@ -120,13 +128,6 @@ static void read_alarms(struct health_facts *f, const json_t *status)
 }
 
 /* ---- Promises ---- */
-
-/* A thief writes what a suspended node says. */
-static bool is_believed(const json_t *m)
-{
-	return !has(m, "state", "removed") && !says(m, "suspended") &&
-	       !says(m, "shunned");
-}
 
 static bool is_silent(const json_t *status, const json_t *m)
 {

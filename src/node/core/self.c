@@ -278,12 +278,26 @@ bool node_is_cut_off(
 	       ca_issuer_cut_off(held_crls_newest(n), is, why, size);
 }
 
+const char *node_journal_fault(const struct node *n)
+{
+	return n->offline.since_ms != 0 &&
+		       journal_bytes(n->offline.journal) >=
+			   n->datadir.config.store_journal_max
+		   ? "this node is offline, and its journal is full: restore "
+		     "the quorum, or raise store.journal_max"
+		   : NULL;
+}
+
 const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size)
 {
 	const struct ca_issuer *is = node_issuer(n, why, size);
 
 	if (is != NULL && node_is_cut_off(n, is, why, size))
 		return NULL;
+	if (is != NULL && node_journal_fault(n) != NULL) {
+		snprintf(why, size, "%s", node_journal_fault(n));
+		return NULL;
+	}
 	if (is == NULL || n->leader != 0 || n->offline.since_ms != 0)
 		return is;
 	snprintf(why, size,

@@ -33,6 +33,8 @@ uint64_t node_window_closes_ms(const struct node *n);
  * nodes' API certificates, and the node stays ready. */
 bool node_is_cut_off(
     struct node *n, const struct ca_issuer *is, char *why, size_t size);
+/* Why an offline node can journal no certificate; NULL: it can. */
+const char *node_journal_fault(const struct node *n);
 /* As node_issuer, and NULL too while no certificate could be logged: this is
  * what operators and peers are shown. */
 const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size);

@@ -10,11 +10,25 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/shown.h"
+
 struct search {
+	struct task task; /* first; it counts a failure */
+	struct node *n;
+	char why[sizeof(((struct failures *)NULL)->why)];
 	front_found_done *done;
 	void *arg;
 	struct remote *remote; /* NULL: the node's own cluster is asked */
 };
+
+static void count_failure(struct node *n, struct task *t)
+{
+	struct search *s = (struct search *)(void *)t;
+
+	failures_add(&n->failures, s->why, clock_mono_ms());
+	free(s);
+}
 
 static void on_found(void *arg, const struct kube_found *f)
 {
@@ -30,7 +44,13 @@ static void on_found(void *arg, const struct kube_found *f)
 			    .pod_name = f->pod_name,
 			    .pod_uid = f->pod_uid,
 			    .machine = f->machine});
-	free(s);
+	/* Another cluster's outage is not this node's failure. */
+	if (s->remote != NULL || f->code != E_UNAVAILABLE) {
+		free(s);
+		return;
+	}
+	(void)text_fit(s->why, sizeof(s->why), "%s", e.text);
+	inbox_post(s->n, &s->task);
 }
 
 static bool is_agent(const struct config *c, const struct front_neighbour *n)
@@ -85,7 +105,8 @@ void agents_neighbour(void *ctx, const struct front_neighbour *of,
 		done(arg, &(struct front_found){.code = rc, .why = e.text});
 		return;
 	}
-	*s = (struct search){.done = done, .arg = arg};
+	*s = (struct search){
+	    .task.run = count_failure, .n = n, .done = done, .arg = arg};
 	rc = check(n, of, &s->remote, &e);
 	snprintf(
 	    ns, sizeof(ns), "%.*s", (int)of->ns.len, (const char *)of->ns.p);

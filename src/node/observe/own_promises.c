@@ -7,6 +7,7 @@
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
 #include "node/observe/probes.h"
+#include "node/offline/suspended.h"
 
 /* The probes that each promise rests on, as bits. */
 #define MACHINE (1U << PROBE_DISK | 1U << PROBE_MEMORY | 1U << PROBE_CPU)
@@ -266,7 +267,9 @@ static bool has_sound_peer(struct node *n)
 	for (size_t i = 0; i < n->peers_n; i++) {
 		const struct peer *p = &n->peers[i];
 
-		if (p->issuing && peers_is_heard(n, p->id) &&
+		if (p->issuing && !p->doors_only && peers_is_heard(n, p->id) &&
+		    !peers_shunned(n, p->id) &&
+		    suspended_grants(n, p->id, CA_COUNTS_AS_VOTER) &&
 		    alarm_layer_of(&p->promises.of[PROMISE_issuance]) == NULL)
 			return true;
 	}

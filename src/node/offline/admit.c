@@ -80,6 +80,24 @@ static enum code check_token_keys(
 	    SPAN_ARG(c->name));
 }
 
+/* The log refuses this too, once it has the suspension. */
+static enum code check_other_node(
+    const struct node *n, const struct ca_issue *i, struct err *e)
+{
+	const struct ca_view *v = n->view;
+
+	if (v->level < CA_LEVEL_1_4 || i->profile != CA_PROFILE_NODE)
+		return E_OK;
+	for (const struct ca_node *m = v->nodes; m < v->nodes + v->nodes_n; m++)
+		if (m->id != n->id && !m->removed &&
+		    span_eq(m->api_spki, i->spki) &&
+		    !suspended_grants(n, m->id, CA_IS_TRUSTED))
+			return err_set(e, E_DENIED,
+			    "node %llu is suspended, so it gets no certificate",
+			    (unsigned long long)m->id);
+	return E_OK;
+}
+
 /* *out: NULL if the journal does not have it waiting. */
 static enum code find_parent(struct node *n, const struct ca_issue *i,
     struct journaled **out, struct err *e)
@@ -112,11 +130,8 @@ static enum code fit_offline(struct node *n, struct ca_issue *i, struct err *e)
 	if (i->profile == CA_PROFILE_DOOR)
 		return err_set(e, E_UNAVAILABLE,
 		    "no quorum: this node issues offline only to the mesh");
-	if (journal_bytes(n->offline.journal) >= max)
-		return err_set(e, E_EXHAUSTED,
-		    "this node is offline, and its journal is full: restore "
-		    "the "
-		    "quorum, or raise store.journal_max");
+	if (node_journal_fault(n) != NULL)
+		return err_set(e, E_EXHAUSTED, "%s", node_journal_fault(n));
 	i->offline_ms = own_clock_steady_ms(n);
 	if (i->offline_ms <= n->offline.lifted_ms) /* or its block covers it */
 		i->offline_ms = n->offline.lifted_ms + 1;
@@ -155,6 +170,8 @@ enum code offline_may_issue(
 		rc = check_parent_issuer(n, i->parent, e);
 	if (rc == E_OK)
 		rc = check_token_keys(n, i, e);
+	if (rc == E_OK)
+		rc = check_other_node(n, i, e);
 	if (rc == E_OK)
 		rc = offline_blocks_check(n, i, lineage.holders, e);
 	if (rc != E_OK || n->offline.since_ms == 0)
