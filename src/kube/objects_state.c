@@ -147,7 +147,8 @@ const char *objects_some_map(const struct objects *o, const char **name)
 	return NULL;
 }
 
-/* Roots have no order, so only CRLs can be known to be older. */
+/* Roots have no order, so only CRLs can be known to be older.  The same CRLs
+ * are written again, because a webhook may have emptied the copy. */
 bool objects_may_be_newer(
     const struct objects *o, const struct place *p, enum kind kind)
 {
@@ -159,10 +160,12 @@ bool objects_may_be_newer(
 		return true;
 	if (c->seen[0] == '\0' || strcmp(c->seen, c->written) == 0)
 		return false;
-	if (object_kinds[kind].is_istio_s && !c->ours)
+	if (object_kinds[kind].is_istio_s && !c->ours && !c->restored)
 		return false;
 	if (c->crl_index == o->age.crl_index && c->crl_index != 0)
-		return c->unlogged >= o->age.unlogged;
+		return c->unlogged > o->age.unlogged ||
+		       (c->unlogged == o->age.unlogged && c->unlogged != 0 &&
+			   c->crl_sum != o->sums[CONTENT_CRLS]);
 	return c->crl_index == 0 || c->crl_index > o->age.crl_index;
 }
 
@@ -312,13 +315,8 @@ static const char *cluster_lacks(const struct objects *o, enum kind map)
  * without a quorum?  They may omit what this node has revoked. */
 static bool has_other_crls(const struct objects *o, const struct place *p)
 {
-	const struct copy *c = &p->copies[CRL_MAP];
-
 	return objects_are_listed(o) && is_behind(o, p, CRL_MAP) &&
-	       objects_may_be_newer(o, p, CRL_MAP) &&
-	       (c->crl_index != o->age.crl_index ||
-		   c->unlogged != o->age.unlogged ||
-		   (c->unlogged != 0 && c->crl_sum != o->sums[CONTENT_CRLS]));
+	       objects_may_be_newer(o, p, CRL_MAP);
 }
 
 static const char *namespace_lacks(
