@@ -116,6 +116,14 @@ static struct newest newest_for(const struct ca_crl_link *l, struct span list)
 	return best;
 }
 
+bool crl_notices_allow(const struct ca_crl_link *l, struct span list,
+    const struct ca_crl_facts *delta)
+{
+	const struct newest n = newest_for(l, list);
+
+	return is_newer(delta, &n.delta.facts);
+}
+
 static bool came_before(const struct ca_view *v, const struct ca_crl_link *l)
 {
 	for (const struct ca_crl_link *o = v->links; o < l; o++)

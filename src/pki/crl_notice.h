@@ -27,6 +27,9 @@ bool crl_notice_next(struct span *list, struct crl_notice *out);
  * the view has a newer CRL.  Check the buffer. */
 void crl_notices_keep(
     struct buf *out, const struct ca_view *v, struct span list);
+/* Would that delta CRL replace the newest one that the list has for l? */
+bool crl_notices_allow(const struct ca_crl_link *l, struct span list,
+    const struct ca_crl_facts *delta);
 /* Adds what those say to the view's links, which then borrow from the list.
  * A notice with a sender can revoke, but lifts nothing. */
 void crl_notices_apply(struct ca_view *v, struct span list);

@@ -261,7 +261,8 @@ static bool add_notices(struct node *n, struct buf *out,
 		}
 		sha256_of(notice.cert, l->cert);
 		if (!f->delta || ca_crl_lists(f) ||
-		    ends_hold(&noticed.links[i], der))
+		    (ends_hold(&noticed.links[i], der) &&
+			crl_notices_allow(l, buf_span(&known), f)))
 			crl_notice_put(out, &notice);
 		if (!any)
 			*got = (struct ca_crl_verdict){l, *f};

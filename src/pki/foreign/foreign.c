@@ -1,5 +1,7 @@
 #include "pki/foreign/foreign.h"
 
+#include <strings.h>
+
 #define CERT_MAX 16384
 #define RSA_BYTES_MIN (2048 / 8)
 #define RSA_BYTES_MAX (8192 / 8)
@@ -33,6 +35,31 @@ bool foreign_ext_take(struct span *list, struct ext_read *out)
 	       ext.len == 0;
 }
 
+/* False unless the RDN has one attribute, in UTF8String or PrintableString. */
+static bool take_text(struct span rdn, struct span *oid, struct span *text)
+{
+	struct span set, pair;
+
+	return der_take(&rdn, DER_SET, &set, NULL) &&
+	       der_take(&set, DER_SEQUENCE, &pair, NULL) && set.len == 0 &&
+	       der_take(&pair, DER_OID, oid, NULL) &&
+	       (der_take(&pair, DER_UTF8_STRING, text, NULL) ||
+		   der_take(&pair, DER_PRINTABLE_STRING, text, NULL));
+}
+
+/* RFC 5280, 7.1: neither the type of the string nor its case matters. */
+static bool is_same_rdn(struct span a, struct span b)
+{
+	struct span a_oid, a_text, b_oid, b_text;
+
+	return span_eq(a, b) ||
+	       (take_text(a, &a_oid, &a_text) &&
+		   take_text(b, &b_oid, &b_text) && span_eq(a_oid, b_oid) &&
+		   a_text.len == b_text.len &&
+		   strncasecmp((const char *)a_text.p, (const char *)b_text.p,
+		       a_text.len) == 0);
+}
+
 static bool has_rdns_of(struct span name, struct span other)
 {
 	struct span ours, theirs, rdn, one;
@@ -44,7 +71,7 @@ static bool has_rdns_of(struct span name, struct span other)
 
 		has = false;
 		while (!has && foreign_take_any(&rest, &one))
-			has = span_eq(one, rdn);
+			has = is_same_rdn(one, rdn);
 	}
 	return has;
 }
