@@ -168,8 +168,12 @@ static void judge_offline(const struct verdict *v)
 	put(v, "title", "%s is issuing offline: no quorum", f->cluster);
 	put(v, "text",
 	    "Pods that reach node %llu (%s) get certificates until %s. You can "
-	    "revoke, but not change policy.",
-	    f->id, f->cluster, minute_text(closes, f->offline_closes));
+	    "revoke, but not change policy.%s",
+	    f->id, f->cluster, minute_text(closes, f->offline_closes),
+	    f->has_unlogged_revocations
+		? " Proxies may still accept a certificate that was revoked "
+		  "since then; quorate cert show says where."
+		: "");
 	start_voters(v);
 }
 
@@ -576,6 +580,13 @@ static void judge_cut_off(const struct verdict *v)
 		    "may get its certificate from that node. Then restart the "
 		    "pods that are listed below.",
 		    f->removed_id, f->removed_cluster);
+	else if (f->stolen_cluster[0] != '\0')
+		put(v, "next",
+		    "Restart no pod of cluster %s yet, because it has no node. "
+		    "If that whole cluster is stolen, its tokens may still get "
+		    "certificates. To stop that, run: quorate revoke --cluster "
+		    "%s --block",
+		    f->stolen_cluster, f->stolen_cluster);
 	else if (f->away.n > 0)
 		put(v, "next",
 		    "First start %s, or a restarted pod may get no "

@@ -292,6 +292,39 @@ static void read_suspended(struct health_facts *f, const json_t *status)
 	f->suspended_published = says(status, "suspended_published");
 }
 
+static bool is_stolen_and_open(const json_t *status, const char *cluster)
+{
+	const json_t *row;
+	bool stolen = false, settled = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		if (has(row, "cluster", cluster)) {
+			stolen = says(row, "suspended");
+			settled |= !has(row, "state", "removed");
+		}
+	}
+	json_array_foreach(json_object_get(status, "deliberate"), i, row)
+	{
+		settled |= has(row, "cluster", cluster);
+	}
+	return stolen && !settled;
+}
+
+static const char *find_stolen(const json_t *status, const json_t *cut_off)
+{
+	const json_t *pod;
+	size_t i;
+
+	json_array_foreach(json_object_get(cut_off, "pods"), i, pod)
+	{
+		if (is_stolen_and_open(status, text(pod, "cluster")))
+			return text(pod, "cluster");
+	}
+	return "";
+}
+
 enum gravity { POSSIBLE, CERTAIN, HINDERS_RESTART };
 
 static enum gravity gravity_of(const json_t *status, const json_t *unrenewed)
@@ -368,6 +401,8 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	    .has_window = number(offline, "window_s") > 0,
 	    .offline_since = text(offline, "since"),
 	    .offline_closes = text(offline, "closes"),
+	    .has_unlogged_revocations = number(offline, "revocations") > 0,
+	    .stolen_cluster = find_stolen(status, cut_off),
 	    .cut_off = (size_t)number(cut_off, "workloads"),
 	    .cut_off_why = text(status, "cut_off_why"),
 	    .lack_root = says(cut_off, "all_lack_root"),

@@ -34,6 +34,7 @@ struct health_facts {
 	unsigned long long id;
 	bool quorum, split_brain, removed, any_issues, has_window;
 	const char *offline_since, *offline_closes; /* RFC 3339 */
+	bool has_unlogged_revocations;
 	size_t voters, reachable;
 	size_t not_asked; /* reachable nodes that the command did not hear */
 	struct health_nodes away;     /* voters that are not reachable */
@@ -72,6 +73,8 @@ struct health_facts {
 	const char *suspended_cluster, *suspended_since;
 	bool suspended_published;
 	size_t owed; /* steps after a theft */
+	/* It has pods that are cut off, no node since a theft, and no block. */
+	const char *stolen_cluster;
 	/* A removed node that still runs; or 0. */
 	unsigned long long removed_id;
 	const char *removed_cluster;

@@ -123,6 +123,11 @@ json_t *refusals_issuers(const json_t *refusals)
 	return json_object_get(refusals, "issuers");
 }
 
+bool refusals_suspend(const json_t *refusals, const char *issuer)
+{
+	return json_has(json_object_get(refusals, "suspended"), issuer);
+}
+
 bool refusals_are_of_any_issuer(const json_t *refusals)
 {
 	return number(refusals, "untrusted_before") != 0 ||
@@ -173,7 +178,7 @@ bool refused_as_untrusted(const json_t *refusals, const struct mesh_cert *c)
 
 bool refused_as_suspended(const json_t *refusals, const struct mesh_cert *c)
 {
-	return json_has(json_object_get(refusals, "suspended"), c->issuer) &&
+	return refusals_suspend(refusals, c->issuer) &&
 	       of_cluster(refusals, "suspended_clusters", c) == NULL;
 }
 

@@ -28,6 +28,7 @@ bool refusals_are_none(const json_t *refusals);
 
 /* {KEY-ID: true} of the issuers that are revoked or suspended. */
 json_t *refusals_issuers(const json_t *refusals);
+bool refusals_suspend(const json_t *refusals, const char *issuer);
 /* A step of a root rotation was forced, so any issuer's certificate can be
  * refused. */
 bool refusals_are_of_any_issuer(const json_t *refusals);

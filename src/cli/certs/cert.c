@@ -20,6 +20,7 @@
 #include "cli/term/output_csv.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
+#include "verdict/refusals.h"
 
 static const struct column rows[] = {
     {"ISSUED (UTC)", "time", AS_TIME},
@@ -406,6 +407,20 @@ static enum code print_one(struct cli_args *a, json_t *row, struct err *e)
 	return E_OK;
 }
 
+static void tell_suspension(
+    FILE *f, struct session *s, const struct cert_row *cert)
+{
+	const struct node_status *st;
+	json_auto_t *refusals = session_status(s, &st, &(struct err){0}) == E_OK
+				    ? refusals_of(st->json)
+				    : NULL;
+
+	if (refusals_suspend(refusals, cert->issuer))
+		(void)fputs("Its issuer is suspended. quorate status says "
+			    "whether proxies have been told to refuse it.\n",
+		    f);
+}
+
 static enum code show_issued(
     struct cli_args *a, struct session *s, struct err *e)
 {
@@ -431,8 +446,10 @@ static enum code show_issued(
 		json_object_del(o, "enforcement");
 		enforcement_add_json(o, s);
 		rc = print_one(a, o, e);
-		if (a->form == FORM_TABLE)
+		if (a->form == FORM_TABLE) {
 			enforcement_print(a->out, s);
+			tell_suspension(a->out, s, &cert);
+		}
 		return rc;
 	}
 	output_lines(a->out, cert.pem);

@@ -239,6 +239,10 @@ static enum code request(const struct ordering *o, struct span signed_msg,
 	if (rc != E_OK)
 		return rc;
 	o->l->requested = true;
+	if (!o->l->volume.in_cluster && !o->l->recovery.restores)
+		(void)fputs("If this node can issue offline, start it until "
+			    "the request is signed, and stop it again then.\n",
+		    output_later(o->l->a->err));
 	order_keep_command(o->l->s, signed_msg);
 	if (order_command(&line, o->l->s))
 		(void)fprintf(output_later(o->l->a->err),

@@ -47,6 +47,7 @@ must "the second administrator signs" as_bob sign suspend.pem --yes
 transcript outage-suspend 0 submit suspend.pem
 check "the remote refuses what was signed behind the cut" refuses remote forged
 check "and the guest" refuses remote guest
+expect 0 "cert show says why" 'Its issuer is suspended' q cert show "$(serial_of guest/chain.pem)"
 check "its own workloads go on" accepts remote till
 expect 1 "it renews no certificate of the primary's" 'issuer of the presented certificate is suspended' renew renewed guest remote
 transcript_soon status-outage-suspended 0 status

@@ -42,6 +42,9 @@
 #define PROMISED(promises)                                                     \
 	"'members':[" SELF "," PEER(                                           \
 	    "'reachable':true,'issuing':true,'promises':{" promises "}") "]"
+#define REMOVED_AS_STOLEN                                                      \
+	"'members':[" SELF ",{'id':2,'cluster':'west','state':'removed',"      \
+	"'suspended':true}]"
 #define CUT_OFF(cluster)                                                       \
 	"'cut_off':{'workloads':1,'pods':[{'cluster':'" cluster "'}]}"
 
@@ -116,6 +119,10 @@ static const struct {
     {SUSPENDED, "degraded", "node 2 (west) have been suspended",
 	"issuer suspend west --lift"},
     {SUSPENDED "," CUT_OFF("east"), "degraded", "suspended", "Restart the"},
+    {REMOVED_AS_STOLEN "," CUT_OFF("west"), "degraded", "no longer trusted",
+	"revoke --cluster west --block"},
+    {REMOVED_AS_STOLEN "," CUT_OFF("east"), "degraded", "no longer trusted",
+	"Restart the"},
     {"'suspended':[{'node':2}]", "degraded", "suspended", "quorate doctor"},
     {SUSPENDED "," STOLEN "," OFFLINE, "degraded", "suspended",
 	"If that node is stolen"},
