@@ -19,6 +19,7 @@
 
 #include "signer/leaf_request.h"
 
+#define EXIT_MS 2000
 #define SYNC_TIMEOUT_MS 10000 /* a synchronous call takes milliseconds */
 #define SYNC_STEPS 10
 #define HSM_STEPS 60 /* a dozen signatures, each just within its limit */
@@ -527,6 +528,19 @@ static void close_if(int fd)
 		close(fd);
 }
 
+/* It exits when its socket closes, unless it hangs. */
+static void reap(pid_t pid, bool gone)
+{
+	for (int ms = 0; !gone && ms < EXIT_MS; ms++) {
+		if (waitpid(pid, NULL, WNOHANG) != 0)
+			return;
+		(void)poll(NULL, 0, 1);
+	}
+	kill(pid, SIGKILL);
+	while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+		continue;
+}
+
 void signer_stop(struct signer *s)
 {
 	if (s == NULL)
@@ -534,11 +548,8 @@ void signer_stop(struct signer *s)
 	close_if(s->epoll_fd);
 	close_if(s->event_fd);
 	close_if(s->fd);
-	if (s->pid > 0 && s->gone)
-		kill(s->pid, SIGKILL);
 	if (s->pid > 0)
-		while (waitpid(s->pid, NULL, 0) < 0 && errno == EINTR)
-			continue;
+		reap(s->pid, s->gone);
 	buf_free(&s->queue);
 	free(s);
 }

@@ -103,8 +103,16 @@ must "the witness node asks for a certificate" wait_for 60 test -e asked
 kill -TERM "${PID[south]}"
 ends_cleanly south
 kill "${stalled[@]}" && wait "${stalled[@]}"
-node_start west
-must "west starts again" wait_for 20 port_open "${ADDR[west]}" 9090
+
+# ---- A signer that hangs ----
+
+west_starts() { node_start west && node_wait west; }
+node_start east
+must "west starts again" west_starts
+kill -STOP "$(pgrep -P "${PID[west]}")"
+kill -TERM "${PID[west]}"
+ends_cleanly west
+must "and once more" west_starts
 
 # ---- Further signals ----
 
