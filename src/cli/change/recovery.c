@@ -416,8 +416,7 @@ void recovery_print_lost(
 	    "them\n",
 	    (unsigned long long)r->last_index, last,
 	    duration_text(life, longest_life_s(r->view)));
-	if (r->trust_lost == 0 && seen.index > r->last_index &&
-	    seen.time_ms > r->last_time_ms)
+	if (seen.index > r->last_index && seen.time_ms > r->last_time_ms)
 		(void)fprintf(f,
 		    "You have seen entries up to %s, so what was revoked or "
 		    "suspended until then may be trusted again.\n",

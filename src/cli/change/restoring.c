@@ -330,4 +330,10 @@ void restoring_tell_gap(FILE *f, struct session *s, const struct ca_restore *r)
 		    "or "
 		    "suspension that only that node has received.\n",
 		    (unsigned long long)r->lost, from, until);
+	if (until[0] != '\0' && status->level < CA_LEVEL_1_4)
+		(void)fputs("Below feature level 10, those of them that it had "
+			    "revoked pass again with its next CRL. If there "
+			    "are any, rotate and revoke its issuer: see "
+			    "docs/how-to/rotate-issuers.md.\n",
+		    f);
 }
