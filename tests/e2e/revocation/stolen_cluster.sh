@@ -31,7 +31,9 @@ check "for another key than was there during the block" test "$stolen" != "$bloc
 
 must "a backup is saved" q snapshot save before
 must "west is suspended" approved issuer suspend west --force --yes
-must "and another" wait_for 20 q snapshot save after
+expect 1 "a delegation from before the suspension is not signed" \
+	'certifies a key in cluster west, whose node was suspended after' as_bob sign early.pem --yes
+must "another backup is saved" wait_for 20 q snapshot save after
 must "and blocked" approved revoke --cluster west --block
 node_kill west
 must "its node is removed" wait_for 20 approved member remove 2
@@ -90,6 +92,8 @@ restored() { # backup
 }
 must "the backup from before the suspension is restored" restored before
 check "which the steps have repeated, before the revocation" grep 'quorate issuer suspend west --node 2 --yes.*quorate issuer revoke' steps
+check "the cluster with revoked issuers gets a node only if nothing was stolen" \
+	grep 'If nothing was stolen: Join a new node in cluster west' steps
 must "the one with the suspension is restored" restored after
 check "its steps do not ask for the stolen node's journal" not grep 'Node 2 may have issued offline' steps
 check "but for the other's" grep 'Node 3 may have issued offline' steps
