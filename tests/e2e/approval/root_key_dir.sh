@@ -5,6 +5,8 @@ set -u
 . "$(dirname "$0")/../../lib.sh"
 # shellcheck source=tests/approval.sh
 . "$ROOT/tests/approval.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
 world_new
 cd "$T" || exit 1
 phrase=(--passphrase-file passphrase)
@@ -56,4 +58,20 @@ check "and deletes nothing there" diff -r before safe
 rm -r safe && mv away safe
 expect 0 "it finishes the step once the volume is back" 'rotation is complete' q submit step.pem --wait all
 same "and deletes the previous root's key" root.key "$(ls safe)"
+
+# ---- A corporate root, with the volume away at each submit ----
+
+takes_while_away() { # step [option...]
+	local rc=0
+	asks_and_signs step.pem "${rotate[@]}" --step "$@" && mv safe away && mkdir safe || return
+	q submit step.pem || rc=$?
+	rmdir safe && mv away safe && return "$rc"
+}
+must "a corporate CA" corp_new corp
+must "the next root has a CSR" q root rotate --step 1 --subject 'CN=Mesh CA' --csr mesh.csr "${phrase[@]}"
+must "which that CA answers" corp_answer corp mesh
+must "step 1 is submitted while the volume is away" takes_while_away 1 --chain mesh-chain.pem --crl mesh-crls.pem
+for step in 2 3; do must "so is step $step" takes_while_away $step; done
+must "step 3 is repeated with the volume" q "${rotate[@]}" --step 3
+same "which deletes the used CSR too" root.key "$(ls safe)"
 finish

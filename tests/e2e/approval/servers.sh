@@ -82,4 +82,21 @@ check "the other trust domain's file notes no place for the root key" test ! -e 
 same "his own does" "$(realpath admin)" "$(<noted-admin)"
 for step in 1 2 3; do must "step $step of a rotation" q root rotate --step $step --force --passphrase-file passphrase; done
 check "a directory that has only seen Genesis follows it" q status --identity unused
+
+# ---- A drill ----
+
+must "a backup" q snapshot save backup
+cp -r admin driller
+node_name drill
+must "it is restored beside the node that runs" q snapshot restore backup --identity driller --cluster other \
+	--data "$T/drill" --listen "${ADDR[drill]}" --passphrase-file passphrase --yes
+node_start drill
+must "the copy is ready" node_wait drill 30
+must "an operator looks at the copy" q status --server "$(at drill)"
+lists admin "which does not redirect the operator's directory" other
+check "nor make it distrust the real node" q audit --server "$(at other)"
+
+echo "$NET.200:8444" >dave/servers && rm dave/servers-seen
+must "a directory that knows no present node audits one" q audit --identity dave --server "$(at other)"
+check "and lists that node from then on" grep -Fx "$(at other)" dave/servers
 finish

@@ -62,6 +62,11 @@ for step in 1 2 3; do
 done
 check "the previous key is left to be deleted there" grep 'still in its HSM' "$T/step"
 
+again=(root rotate --force --step)
+must "a rotation begins with the key in use" q "${again[@]}" 1 --root-key 'pkcs11:token=ops;object=next' --subject CN=Same
+must "the new root takes over" q "${again[@]}" 2
+check "step 3 does not advise deleting the key in use" prints_no 'still in its HSM' q "${again[@]}" 3
+
 export QUORATE_PIN_FILE=$T/wrong.pin
 expect 1 "a wrong PIN opens nothing" 'HSM "ops": cannot log in with the PIN: .*incorrect' q status
 unset QUORATE_PIN_FILE
