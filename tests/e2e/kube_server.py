@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""A Kubernetes API server, as far as a node's ConfigMaps and deny policy need one.
+"""A Kubernetes API server, as far as a node's ConfigMaps, deny policy and tokens need one.
 
 usage: kube_server.py ADDRESS PORT DIRECTORY
 
 It presents DIRECTORY/server.pem and has the namespaces pay and shop.  Each object that is
 written appears as DIRECTORY/NAMESPACE.NAME.json.  Writes in a namespace wait while the file
 DIRECTORY/NAMESPACE.slow exists, and are refused while DIRECTORY/NAMESPACE.refuses does.
+It serves DIRECTORY/jwks as its signing keys.  Every token passes its TokenReview, but RBAC
+forbids those reviews while DIRECTORY/tokenreviews.forbidden exists.
 """
 
 import asyncio
@@ -113,6 +115,10 @@ class Stream:
     async def result(self, path, query):
         if self.fields[":method"] in ("PATCH", "PUT"):
             return await write(*path[-3:], json.loads(self.body))
+        if path[-1] == "tokenreviews":
+            if (HERE / "tokenreviews.forbidden").exists():
+                return status(403, "tokenreviews.authentication.k8s.io is forbidden")
+            return 201, {"kind": "TokenReview", "status": {"authenticated": True}}
         if path[-1] == "jwks" and (HERE / "jwks").exists():
             return 200, json.loads((HERE / "jwks").read_text())
         if path[-1] not in ("namespaces", "configmaps", "authorizationpolicies"):

@@ -152,6 +152,8 @@ expect 0 "a looping workload is stopped" 'filled a quarter' fill loop
 check "others still get certificates" from west other other
 for account in a b c; do fill $account >/dev/null; done
 expect 1 "a full journal refuses, and names the setting" 'journal is full.*store.journal_max' from west none more
+check "and west no longer claims to issue" wait_for 10 status_of west \
+	'.members[] | select(.self) | ., (.issuing | not) and (.promises.issuance.cause | tostring | test("journal is full"))'
 
 # ---- A damaged journal ----
 

@@ -62,6 +62,18 @@ must "the remote's node restarts" eval 'node_stop remote && rm remote-mesh/ca-cr
 must "and publishes" wait_for 20 test -s remote-mesh/ca-crl.pem
 check "its very first CRLs refuse the primary's" refuses remote forged
 
+# ---- The suspended node asks for an API certificate ----
+
+# With that reserve its disk counts as full, so it cannot sign one itself.
+cp primary/node.yaml node.yaml && mv primary/node/api.pem api.pem
+printf 'store:\n  reserve: 1000GiB\n' >>primary/node.yaml
+node_start primary
+check "the remote certifies no node that only its journal suspends" \
+	wait_for 30 grep 'node 1 is suspended, so it gets no certificate' log/remote
+check "so the primary's node has no API certificate" test ! -e primary/node/api.pem
+node_kill primary
+mv node.yaml primary/node.yaml && mv api.pem primary/node/api.pem
+
 # ---- Each side suspends the other ----
 
 node_start primary

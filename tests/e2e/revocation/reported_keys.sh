@@ -72,6 +72,19 @@ must "a second node joins" second_node_joins
 must "the first is suspended" q issuer suspend west --node 2 --force --yes
 check "the second reports the keys, so they count again" wait_for 25 certifies east later west
 
+# ---- An API server that reviews no token ----
+
+reports_failed_reviews() { # node
+	fails_with 'tokenreviews.* is forbidden' certifies "$1" reviewed west &&
+		status_of "$1" '.members[] | select(.self).promises.issuance |
+			., .kept == "no" and (.cause | tostring | test("most requests fail.*tokenreviews"))'
+}
+
+must "west's tokens are to be reviewed" q_all cluster set west --token-check review
+must "the second node issues after a review" wait_for 20 certifies west2 reviewed west
+touch api-west/tokenreviews.forbidden
+check "it stops promising issuance while RBAC forbids the reviews" wait_for 30 reports_failed_reviews west2
+
 # ---- While the node is still a member ----
 
 must "west's issuers are revoked" q issuer revoke west --node 2 --passphrase-file passphrase

@@ -10,6 +10,8 @@ set -u
 . "$ROOT/tests/outage.sh"
 # shellcheck source=tests/suspension.sh
 . "$ROOT/tests/suspension.sh"
+# shellcheck source=tests/kubectl_stub.sh
+. "$ROOT/tests/kubectl_stub.sh"
 world_new
 cd "$T" || exit 1
 phrase=(--passphrase-file passphrase)
@@ -46,13 +48,34 @@ must "the alarm's command is run" q cluster remove south
 check "which ends it" wait_for 20 alarm_over east "$WITNESS"
 check "the witness still votes" node_voter south
 
+# ---- A stolen cluster ----
+
+must "istiod may have a CA" q policy set --delegated-ttl 24h
+must "a node joins in cluster far" node_join far
+must "that cluster answers" kubectl_stub_make far
+must "its node is suspended" q issuer suspend far --force --yes
+node_kill far
+must "and removed" wait_for 20 q member remove far
+must "its issuers are revoked" q issuer revoke far "${phrase[@]}"
+
 # ---- A suspended node ----
 
 must "west is suspended while it runs" q issuer suspend west --force --yes
+PATH=$T/kubectl:$PATH expect 1 "9: after that suspension, the stolen cluster still gets no CA" \
+	'its last node was suspended' q issuer delegate --kube-context far "${phrase[@]}"
 gains_nothing 9 1 'does not issue yet.*remove the suspended'
 must "the shared issuer is revoked" q issuer revoke nodes.shared "${phrase[@]}"
 must "the upgrade is finalized" wait_for 20 q_all upgrade finalize
 gains_nothing 10 0 'on 1 node'
+
+signer=$(pgrep -P "${PID[east]}")
+kill -STOP "$signer"
+must "east notices that its signer hangs" wait_for 30 status_of east \
+	'.members[] | select(.self).promises.issuance | .kept == "no" and (.cause | test("signer"))'
+check "east stays ready, because the suspended node cannot take over" stays 2 node_ready east
+check "the verdict does not count the suspended node as issuing" status_of east '.health | ., .state == "down"'
+kill -CONT "$signer"
+must "east issues again" wait_for 20 status_of east '.members[] | select(.self).issuing'
 
 # ---- With two signatures ----
 
