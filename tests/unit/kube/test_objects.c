@@ -662,13 +662,14 @@ static unsigned has_no_flaw(void *ctx, struct span roots)
 }
 
 /* kubectl has made our ConfigMap again, and another process finds these roots
- * in it. */
-static void restart_with_restored_roots(const char *roots)
+ * in it.  written: the roots that it had before. */
+static void restart_with_restored_roots(
+    const char *written, const char *roots, bool offline)
 {
 	json_t *map, *list;
 	char *text;
 
-	want("ROOT\n", "CRL\n");
+	want(written, "CRL\n");
 	listed(TWO);
 	map = json_loads(fake_body("shop/" ROOTS), 0, NULL);
 	list = json_pack("{s:{s:s}, s:[o]}", "metadata", "resourceVersion",
@@ -684,6 +685,7 @@ static void restart_with_restored_roots(const char *roots)
 	after_each();
 	before_each();
 	objects_judge(o, has_no_flaw, NULL);
+	objects_age(o, &(struct kube_age){.unconfirmed = offline});
 	want("ROOT\n", "CRL\n");
 	found(TWO, text, NONE);
 	later(1);
@@ -693,14 +695,23 @@ static void restart_with_restored_roots(const char *roots)
 
 TEST(our_roots_that_a_backup_brought_back_are_adopted)
 {
-	restart_with_restored_roots("ROOT\n");
+	restart_with_restored_roots("ROOT\n", "ROOT\n", false);
 	assert_int_equal(fake_asked_n("east/" ROOTS), 1);
 	alarm_says(NULL);
 }
 
+TEST(roots_that_a_backup_brought_back_are_replaced_only_with_a_quorum)
+{
+	restart_with_restored_roots("NEWER ROOT\n", "NEWER ROOT\n", true);
+	assert_int_equal(fake_asked_n("shop/" ROOTS), 0);
+	objects_age(o, &(struct kube_age){.unconfirmed = false});
+	want("ROOT\n", "CRL\n");
+	assert_int_equal(fake_asked_n("shop/" ROOTS), 1);
+}
+
 TEST(roots_that_another_ca_wrote_below_our_annotation_are_left_alone)
 {
-	restart_with_restored_roots("THEIR ROOT\n");
+	restart_with_restored_roots("ROOT\n", "THEIR ROOT\n", false);
 	assert_int_equal(fake_asked_n(ROOTS), 0);
 }
 

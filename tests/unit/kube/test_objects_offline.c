@@ -66,3 +66,15 @@ TEST(an_offline_node_repeats_a_write_that_admission_has_changed)
 	assert_false(objects_have_crls(o));
 	assert_int_equal(fake_asked_n("/shop/" CRLS), 1);
 }
+
+/* Admission may have emptied them when the previous process wrote them. */
+TEST(a_node_that_starts_offline_writes_crls_of_its_own_age_again)
+{
+	want_at("CRL\n", 20, true);
+	found(LIST_OF(NAMESPACE("shop"), "10"), LIST_OF(OURS("shop"), "10"),
+	    LIST_OF(SIGNED_AT("shop", "20", "5"), "10"));
+	assert_int_equal(fake_asked_n("/shop/" CRLS), 1);
+	assert_false(objects_have_crls(o));
+	fake_answer(CRLS, 200, STORED("11", ""));
+	assert_false(objects_have_crls(o));
+}
