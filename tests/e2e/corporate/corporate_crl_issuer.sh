@@ -1,6 +1,6 @@
 #!/bin/bash
 # A distribution point that names its own CA as the CRL issuer, as EJBCA's "Default CRL Issuer" does.
-# The name is in another order than the CA's, and the first URL is a mirror that falls behind.
+# The name has another order and string type than the CA's, and the first URL is a mirror that falls behind.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
@@ -13,7 +13,8 @@ cd "$T" || exit
 url=http://$NET.201:8000/root/crl.der
 
 must "a web server" crl_server_start 8000
-must "a corporate root" corp_new root
+must "a corporate root with PrintableStrings in its name" corp_new root strings=printable
+must "which writes UTF8Strings in extensions" sed -i s/nombstr/utf8only/ corp/root/config
 must "a request" domain_init east --subject 'CN=Mesh CA' --csr mesh.csr
 must "is signed with such a point" corp_answer root mesh ext=crlDistributionPoints=point 'ext=[point]' "ext=fullname=URI:${url/root\/crl/mirror},URI:$url" \
 	ext=CRLissuer=dirName:name 'ext=[name]' 'ext=CN=Example root CA' 'ext=O=Example Corp' ext=C=US

@@ -91,9 +91,16 @@ node_start east
 check "it lifts nothing, and neither does a restart" stops east
 must "a delta CRL lifts the hold" delta removeFromCRL
 check "west issues again" wait_for 30 issues west
+echo 60 >corp/issuing/crlnumber
 must "a delta CRL puts us on hold again" delta certificateHold
 check "which stops west" stops west
 must "east, which has read it, stops" node_stop east
+echo 50 >corp/issuing/crlnumber
+sleep 1 # so that thisUpdate differs
+must "a later delta CRL with a lower number omits us" delta
+must "west gets it" q crl upload delta.pem --server "$(at west)"
+check "it does not end the hold that west has only heard of" stays 2 alarms west 'revoked "Mesh CA".*nothing is issued'
+echo 70 >corp/issuing/crlnumber
 must "the next one omits us, as EJBCA ends a hold" eval 'sleep 1 && delta && q crl upload delta.pem --server "$(at west)"'
 check "west has its base CRL, so that lifts what it had only heard" wait_for 30 alarm_over west 'revoked "Mesh CA"'
 node_start east
