@@ -147,8 +147,8 @@ const char *objects_some_map(const struct objects *o, const char **name)
 	return NULL;
 }
 
-/* Roots have no order, so only CRLs can be known to be older.  The same CRLs
- * are written again, because a webhook may have emptied the copy. */
+/* Roots have no order, so only CRLs can be known to be older.  CRLs with our
+ * own sum are written again, because a webhook may have emptied the copy. */
 bool objects_may_be_newer(
     const struct objects *o, const struct place *p, enum kind kind)
 {
@@ -164,7 +164,7 @@ bool objects_may_be_newer(
 		return false;
 	if (c->crl_index == o->age.crl_index && c->crl_index != 0)
 		return c->unlogged > o->age.unlogged ||
-		       (c->unlogged == o->age.unlogged && c->unlogged != 0 &&
+		       (c->unlogged == o->age.unlogged &&
 			   c->crl_sum != o->sums[CONTENT_CRLS]);
 	return c->crl_index == 0 || c->crl_index > o->age.crl_index;
 }
@@ -315,8 +315,13 @@ static const char *cluster_lacks(const struct objects *o, enum kind map)
  * without a quorum?  They may omit what this node has revoked. */
 static bool has_other_crls(const struct objects *o, const struct place *p)
 {
+	const struct copy *c = &p->copies[CRL_MAP];
+
 	return objects_are_listed(o) && is_behind(o, p, CRL_MAP) &&
-	       objects_may_be_newer(o, p, CRL_MAP);
+	       objects_may_be_newer(o, p, CRL_MAP) &&
+	       (c->crl_index != o->age.crl_index ||
+		   c->unlogged != o->age.unlogged ||
+		   (c->unlogged != 0 && c->crl_sum != o->sums[CONTENT_CRLS]));
 }
 
 static const char *namespace_lacks(

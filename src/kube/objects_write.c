@@ -171,9 +171,8 @@ static bool annotate_crls(json_t *body, const struct objects *o)
 	return age->crl_index == 0 ||
 	       json_object_set_new(json_object_get(body, "metadata"),
 		   "annotations",
-		   json_pack("{s:s, s:s*, s:s*}", CRL_INDEX, text, CRL_SUM,
-		       age->unlogged != 0 ? sum : NULL, RESTORED,
-		       o->marks_restore ? "true" : NULL)) == 0;
+		   json_pack("{s:s, s:s, s:s*}", CRL_INDEX, text, CRL_SUM, sum,
+		       RESTORED, o->marks_restore ? "true" : NULL)) == 0;
 }
 
 static bool annotate(json_t *body, const struct objects *o, enum kind kind)

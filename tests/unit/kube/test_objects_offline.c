@@ -1,4 +1,6 @@
 /* The ConfigMaps that a node writes while it has no quorum. */
+#include <jansson.h>
+
 #include "objects_cluster.h"
 
 #define SIGNED_AT(ns, index, version)                                          \
@@ -67,14 +69,44 @@ TEST(an_offline_node_repeats_a_write_that_admission_has_changed)
 	assert_int_equal(fake_asked_n("/shop/" CRLS), 1);
 }
 
-/* Admission may have emptied them when the previous process wrote them. */
-TEST(a_node_that_starts_offline_writes_crls_of_its_own_age_again)
+/* The previous process has written those CRLs at the same log index. */
+static void restart_offline_after(const char *crls)
 {
+	json_t *map, *list;
+	char *text;
+
+	want_at(crls, 20, false);
+	found(LIST_OF(NAMESPACE("shop"), "10"), LIST_OF(OURS("shop"), "10"),
+	    LIST_OF("", "10"));
+	map = json_loads(fake_body("/shop/" CRLS), 0, NULL);
+	json_object_update_new(json_object_get(map, "metadata"),
+	    json_pack("{s:s, s:s, s:[{s:s}]}", "namespace", "shop",
+		"resourceVersion", "5", "managedFields", "manager", "quorate"));
+	list = json_pack("{s:{s:s}, s:[o]}", "metadata", "resourceVersion",
+	    "10", "items", map);
+	text = json_dumps(list, 0);
+	after_each();
+	before_each();
 	want_at("CRL\n", 20, true);
 	found(LIST_OF(NAMESPACE("shop"), "10"), LIST_OF(OURS("shop"), "10"),
-	    LIST_OF(SIGNED_AT("shop", "20", "5"), "10"));
+	    text);
+	free(text);
+	json_decref(list);
+}
+
+/* Admission may have emptied them when the previous process wrote them. */
+TEST(a_node_that_starts_offline_writes_its_own_crls_again)
+{
+	restart_offline_after("CRL\n");
 	assert_int_equal(fake_asked_n("/shop/" CRLS), 1);
 	assert_false(objects_have_crls(o));
 	fake_answer(CRLS, 200, STORED("11", ""));
 	assert_false(objects_have_crls(o));
+}
+
+/* A step of a root rotation changes the CRLs, but not their log index. */
+TEST(a_node_that_starts_offline_leaves_other_crls_of_its_own_age)
+{
+	restart_offline_after("CRL\nCRL OF THE NEXT ROOT\n");
+	assert_int_equal(fake_asked_n("/shop/" CRLS), 0);
 }
