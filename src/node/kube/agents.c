@@ -45,7 +45,8 @@ static void on_found(void *arg, const struct kube_found *f)
 			    .pod_uid = f->pod_uid,
 			    .machine = f->machine});
 	/* Another cluster's outage is not this node's failure. */
-	if (s->remote != NULL || f->code != E_UNAVAILABLE) {
+	if (s->remote != NULL || f->code != E_UNAVAILABLE ||
+	    atomic_load(&s->n->stop)) {
 		free(s);
 		return;
 	}

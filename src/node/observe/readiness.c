@@ -111,6 +111,8 @@ void report_publish(struct node *n, const struct raft_status *st)
 	    n->diverged.why[0] == '\0' && !n->space.low &&
 	    node_issuer(n, issuing, sizeof(issuing)) == NULL)
 		buf_printf(&why, "%s\n", issuing);
+	if (node_journal_fault(n) != NULL)
+		buf_printf(&why, "%s\n", node_journal_fault(n));
 	own_promises_not_ready(n, &why);
 	if (why.len > 0)
 		add_likely_causes(n, &why);

@@ -154,6 +154,7 @@ for account in a b c; do fill $account >/dev/null; done
 expect 1 "a full journal refuses, and names the setting" 'journal is full.*store.journal_max' from west none more
 check "and west no longer claims to issue" wait_for 10 status_of west \
 	'.members[] | select(.self) | ., (.issuing | not) and (.promises.issuance.cause | tostring | test("journal is full"))'
+check "or to be ready" wait_for 10 fails_with 'journal is full' node_ready west
 
 # ---- A damaged journal ----
 
