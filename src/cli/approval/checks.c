@@ -310,33 +310,15 @@ static enum code check_cross(const struct step *t, struct err *e)
 	return rc;
 }
 
-/* A lift since the request was written leaves issuers that step 2 has withheld,
- * and that the request would retire at once. */
-static enum code check_end(const struct step *t, struct err *e)
-{
-	const struct rotation_gate gate = gate_of(t);
-	const struct ca_issuer *left[SESSION_COMMANDS];
-	const struct ca_view *v;
-	enum code rc = ca_replay_view(t->s->trust, &v, e);
-
-	if (rc == E_OK && !gate.force &&
-	    rotation_find_left(standing_view(t->s, v), CERTIFY, left) > 0)
-		return err_set(e, E_CONFLICT,
-		    "the new root has not certified the issuer %.*s, whose "
-		    "workloads would be cut off; delete the request, and run "
-		    "quorate root rotate --step 2",
-		    SPAN_ARG(left[0]->name));
-	return rc == E_OK ? rotation_check_end(&gate, e) : rc;
-}
-
 static enum code check_bundle(const struct step *t, struct err *e)
 {
 	static const struct ca_bundle none;
+	const struct rotation_gate gate = gate_of(t);
 	const struct ca_bundle *b = &t->c->u.set_trust_bundle;
 	const struct ca_bundle *had = rotation_other_root(t->was);
 
 	if (rotation_is_ended_by(t->was, t->c))
-		return t->k->rotates ? check_end(t, e) : E_OK;
+		return t->k->rotates ? rotation_check_end(&gate, e) : E_OK;
 	if (t->is == NULL || !span_eq(b->trust_domain, t->was->trust_domain))
 		return E_OK;
 	had = had != NULL ? had : &none;

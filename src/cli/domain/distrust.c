@@ -19,7 +19,8 @@ static bool follow_suspension(const struct ca_envelope *env, const void *arg)
 	const struct following *q = arg;
 	const struct ca_admin *c = env->commands;
 
-	if (c->kind != CA_ADMIN_SUSPEND && c->kind != CA_ADMIN_LIFT_SUSPENSION)
+	if (env->commands_n != 1 || (c->kind != CA_ADMIN_SUSPEND &&
+					c->kind != CA_ADMIN_LIFT_SUSPENSION))
 		return false;
 	for (size_t i = 0; i < c->u.suspend.n; i++)
 		if (c->u.suspend.nodes[i] == q->node)

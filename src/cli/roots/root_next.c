@@ -46,6 +46,26 @@ enum code root_next_read(struct root_next *n, const struct cli_args *a,
 	return rc;
 }
 
+/* The index of the first trust entry with those bytes; or 0. */
+static uint64_t first_with(const struct session *s, struct span der)
+{
+	struct ca_trust_entry t = {0};
+
+	while (
+	    ca_trust_next(ca_replay_state(s->trust), t.index, &t, NULL) == E_OK)
+		if (memmem(t.raw.p, t.raw.len, der.p, der.len) != NULL)
+			return t.index;
+	return 0;
+}
+
+bool root_has_new_key(struct session *s)
+{
+	const struct ca_view *v;
+
+	return session_seen(s, &v, NULL) == E_OK &&
+	       first_with(s, v->root.spki) == first_with(s, v->root_cert);
+}
+
 /* A next root that stands in the log, and is known no more, was withdrawn: by
  * an order, or from another folder, and maybe for its key leaked.  One that
  * never got there stays, for an order may still name it. */

@@ -45,5 +45,7 @@ enum code root_next_recheck(
 /* Writes a CSR that renews the certificate of a root that waits for step 2. */
 enum code root_next_request_again(struct root_next *n, const struct cli_args *a,
     struct session *s, struct span announced, struct err *e) MUST_CHECK;
+/* False also if that is unknown.  Step 1 may have been given the former key. */
+bool root_has_new_key(struct session *s);
 
 #endif

@@ -462,15 +462,12 @@ static enum code say(
 	return E_OK;
 }
 
-/* Step 1 may have been given the same key again. */
-static bool names_former_key(const char *key_dir)
+static bool only_names_key(const char *key_dir)
 {
-	CLEANUP(pki_wipe) struct buf file = {0}, now = {0};
+	CLEANUP(pki_wipe) struct buf file = {0};
 
 	return datadir_get(key_dir, LAST_KEY, &file, NULL) == E_OK &&
-	       key_uri_is(buf_span(&file)) &&
-	       datadir_get(key_dir, "root.key", &now, NULL) == E_OK &&
-	       !span_eq(buf_span(&file), buf_span(&now));
+	       key_uri_is(buf_span(&file));
 }
 
 static enum code say_complete(struct rotation *r, struct err *e)
@@ -483,7 +480,7 @@ static enum code say_complete(struct rotation *r, struct err *e)
 
 static enum code drop_last_key(const struct rotation *r, struct err *e)
 {
-	if (names_former_key(r->s->key_dir))
+	if (only_names_key(r->s->key_dir) && root_has_new_key(r->s))
 		fputs("The previous root's key is still in its HSM or KMS. "
 		      "Delete it there.\n",
 		    r->a->err);

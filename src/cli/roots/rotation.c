@@ -291,6 +291,13 @@ enum code rotation_check_end(const struct rotation_gate *g, struct err *e)
 	    (rc = custody_check_last_root(g->s, e)) != E_OK ||
 	    (rc = session_seen(g->s, &v, e)) != E_OK || g->force)
 		return rc;
+	/* A suspension may have been lifted since a request was written. */
+	if (rotation_find_left(v, CERTIFY, list) > 0)
+		return err_set(e, E_CONFLICT,
+		    "the new root has not certified the issuer %.*s, whose "
+		    "workloads would be cut off; first run quorate root rotate "
+		    "--step 2",
+		    SPAN_ARG(list[0]->name));
 	n = rotation_find_left(v, REPLACE, list);
 	for (size_t i = 0; i < n; i++)
 		if ((rc = check_replaced(g, v, list[i], e)) != E_OK)

@@ -63,7 +63,7 @@ done
 check "the previous key is left to be deleted there" grep 'still in its HSM' "$T/step"
 
 again=(root rotate --force --step)
-must "a rotation begins with the key in use" q "${again[@]}" 1 --root-key 'pkcs11:token=ops;object=next' --subject CN=Same
+must "a rotation begins with the key in use" q "${again[@]}" 1 --root-key 'pkcs11:object=next;token=ops' --subject CN=Same
 must "the new root takes over" q "${again[@]}" 2
 check "step 3 does not advise deleting the key in use" prints_no 'still in its HSM' q "${again[@]}" 3
 
