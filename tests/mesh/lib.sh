@@ -20,6 +20,8 @@ peers_need() { # [what of tests/mesh/peers.sh besides...]
 	need_go mesh
 	PEER=$("$ROOT/tests/mesh/peers.sh" "$@") || { not_ok "the peers build"; finish; }
 	PATH=$PEER:$PATH
+	# A call of kubectl or Helm then takes a third less CPU.  Benchmarks keep Go's default.
+	[ -n "${OPTIMIZED-}" ] || export GOGC=400
 }
 
 # A CA, and what it signs: all below $T/kube/CLUSTER.
