@@ -15,6 +15,7 @@
 #include "cli/admission/approve.h"
 #include "cli/cleanup.h"
 #include "cli/foreign/own_endpoint.h"
+#include "cli/domain/distrust.h"
 #include "cli/issuers/shared_cert.h"
 #include "cli/issuers/successors.h"
 #include "cli/policy/profile_subject.h"
@@ -245,9 +246,19 @@ static enum code check_ended_issuer(const struct step *t, struct err *e)
 static enum code check_chain(const struct step *t,
     const struct ca_upstream *had, const struct ca_upstream *u, struct err *e)
 {
+	const struct ca_issuer *revoked;
 	bool same = had->certs_n == u->certs_n &&
 		    (ca_upstream_anchors(had) || !ca_upstream_anchors(u));
 
+	if (ca_upstream_anchors(u) && !ca_upstream_anchors(had) &&
+	    !ca_upstream_anchors(&t->was->upstream) &&
+	    (revoked = distrust_former_issuer(t->was)) != NULL)
+		(void)fprintf(t->s->err,
+		    "Warning: the revoked issuer %.*s of an earlier root may "
+		    "verify under the corporate root. Whoever has its key "
+		    "could "
+		    "then pose as istiod or as a node.\n",
+		    SPAN_ARG(revoked->name));
 	for (size_t i = 0; same && i < u->certs_n; i++)
 		same = span_eq(had->certs[i], u->certs[i]);
 	return same || u->certs_n == 0 || t->is == NULL

@@ -10,6 +10,7 @@
 #include "ca/apply/key_place.h"
 #include "ca/model/words.h"
 #include "cli/domain/directory.h"
+#include "cli/domain/distrust.h"
 #include "cli/term/look.h"
 #include "cli/term/shell_word.h"
 
@@ -54,6 +55,12 @@ static void compare_anchor(struct comparing *c)
 		    "The root is %sunder a corporate CA, unlike in the file "
 		    "(quorate root rotate changes that)",
 		    wanted != NULL ? "not " : "");
+	else if (wanted != NULL && strcmp(wanted, "corporate") == 0 &&
+		 !ca_upstream_anchors(u) &&
+		 distrust_former_issuer(c->v) != NULL)
+		say(c, c->d->drift,
+		    "The trust anchor is own (set root.anchor to that, because "
+		    "a revoked issuer may verify under the corporate root)");
 	else if (wanted != NULL &&
 		 strcmp(wanted, ca_anchor_word(u->anchor)) != 0)
 		say(c, c->d->drift,

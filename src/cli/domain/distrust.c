@@ -7,6 +7,7 @@
 #include "cli/domain/belongs.h"
 #include "cli/session/audit.h"
 #include "cli/session/standing.h"
+#include "pki/pki.h"
 
 struct following {
 	uint64_t node;
@@ -115,6 +116,17 @@ enum code distrust_ever(struct session *s, const char *cluster, bool *was,
 			(ca_is_suspended(ca_who(v, n->id)) ||
 			    (n->removed && has_revoked_issuer(v, n->id)));
 	return E_OK;
+}
+
+const struct ca_issuer *distrust_former_issuer(const struct ca_view *v)
+{
+	for (const struct ca_issuer *is = v->issuers;
+	     is < v->issuers + v->issuers_n; is++)
+		if (is->state == CA_ISSUER_REVOKED &&
+		    is->not_after_s >= clock_unix_ms() / 1000 &&
+		    !pki_ca_crypto().names_issuer(is->cert, v->root_cert))
+			return is;
+	return NULL;
 }
 
 const char *distrust_reason(enum distrust is)

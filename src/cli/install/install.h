@@ -151,6 +151,9 @@ bool site_has_old_ca(const struct site *s);
 /* Sets *may once a change may restart the node, or says why it may not. */
 enum code restart_await_turn(
     struct install *in, struct site *s, bool *may, struct err *e) MUST_CHECK;
+/* Has someone scaled its node to zero? */
+enum code site_is_stopped(
+    const struct site *s, bool *is, struct err *e) MUST_CHECK;
 /* Names the nodes that someone has stopped. */
 void restart_tell_stopped(struct install *in);
 /* Waits until the nodes that this run has restarted are back. */

@@ -6,7 +6,7 @@
 
 #define BACK_MS (2 * INSTALL_PATIENCE_MS)
 
-static enum code is_stopped(const struct site *s, bool *is, struct err *e)
+enum code site_is_stopped(const struct site *s, bool *is, struct err *e)
 {
 	json_auto_t *set = NULL;
 	enum code rc =
@@ -21,7 +21,7 @@ void restart_tell_stopped(struct install *in)
 	INSTALL_EACH_SITE(in, s) {
 		bool stopped = false;
 
-		if (is_stopped(s, &stopped, &(struct err){0}) != E_OK ||
+		if (site_is_stopped(s, &stopped, &(struct err){0}) != E_OK ||
 		    !stopped)
 			continue;
 		/* Only the nodes know whether it is suspended. */
@@ -101,7 +101,7 @@ enum code restart_await_turn(
 {
 	const char *other = NULL;
 	bool stopped = false, ready = false;
-	enum code rc = is_stopped(s, &stopped, e);
+	enum code rc = site_is_stopped(s, &stopped, e);
 
 	*may = false;
 	if (rc == E_OK && stopped)

@@ -52,15 +52,17 @@ static void ask_for_empty_volume(struct install *in, const struct site *s)
 	in->halted = true;
 }
 
-static void tell_not_blank(struct install *in, const struct site *s)
+static void tell_not_blank(
+    struct install *in, const struct site *s, bool stopped)
 {
 	install_say(in, STEP_ASK,
-	    "no blank node answers in %s. If its pod runs, the volume may be "
+	    "no blank node answers in %s. %s volume may be "
 	    "the removed node's, with revocations or certificates that the log "
 	    "lacks. Follow docs/how-to/replace-node.md#replace-the-node, or "
 	    "after a recovery, "
 	    "docs/runbooks/disaster-recovery.md#bring-a-cluster-back",
-	    s->n->name);
+	    s->n->name,
+	    stopped ? "It is scaled to zero, and its" : "If its pod runs, the");
 }
 
 enum code install_await_successor(
@@ -70,6 +72,7 @@ enum code install_await_successor(
 	struct err why = {0};
 	const struct ca_view *v;
 	enum leaving gone = LEAVING_MAY_VOTE;
+	bool stopped;
 	enum code rc = site_asks_to_join(in, s, waits, e);
 
 	if (rc != E_OK || *waits || (rc = session_seen(in->s, &v, e)) != E_OK)
@@ -79,13 +82,19 @@ enum code install_await_successor(
 		    gone == LEAVING_DONE)
 			ask_for_empty_volume(in, s);
 		else if (rc == E_OK)
-			tell_not_blank(in, s);
+			tell_not_blank(in, s, false);
 		return rc;
+	}
+	if ((rc = site_is_stopped(s, &stopped, e)) != E_OK)
+		return rc;
+	if (stopped) {
+		tell_not_blank(in, s, true);
+		return E_OK;
 	}
 	rc = invite_through_secret(in->s, &s->node, &r, &why);
 	*waits = rc == E_OK;
 	if (rc != E_EXISTS && !err_is(&why, ERR_NO_JOIN_REQUEST))
 		return rc == E_OK ? rc : err_copy(e, rc, &why);
-	tell_not_blank(in, s);
+	tell_not_blank(in, s, false);
 	return E_OK;
 }

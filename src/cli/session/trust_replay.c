@@ -268,7 +268,7 @@ static enum code check_root_der(
 	return err_set(e, E_DENIED,
 	    "the trust entries belong to a different root; for a log from "
 	    "before a root rotation, use a copy of the operator directory from "
-	    "that time (--identity)");
+	    "that time, or one with that root as root.pem (--identity)");
 }
 
 enum code trust_check_root(

@@ -2,6 +2,7 @@
 #include "front/api/owed.h"
 
 #include "base/text.h"
+#include "ca/apply/key_place.h"
 #include "ca/apply/standing.h"
 #include "json/json.h"
 
@@ -196,7 +197,12 @@ static void shared_key(struct step *p)
 
 static void begin_rotation(struct step *p)
 {
+	const enum key_place place =
+	    ca_key_place_declared(p->v, p->v->root.spki);
+
 	buf_add_str(&p->next, "quorate root rotate --step 1");
+	if (place == PLACE_HSM || place == PLACE_KMS)
+		buf_add_str(&p->next, " --root-key NEW-KEY-URI");
 	if (p->v->upstream.certs_n == 0)
 		return;
 	buf_add_str(&p->text,

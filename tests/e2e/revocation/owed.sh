@@ -148,6 +148,9 @@ same "the stolen issuer still verifies under the anchor" 'root renew --anchor ow
 check "so that changes" takes root "${phrase[@]}"
 owes "and nothing is owed" ''
 check "which the metric says too" wait_for 10 gauge_is 0
+expect 1 "a return to the corporate anchor is warned of" 'the revoked issuer .* of an earlier root may verify under the corporate root' \
+	q root renew --anchor corporate --force "${phrase[@]}"
+rm -f order-*.pem
 
 must "west gets a new node" eval 'mv west west-stolen && rm tokens/join-west && approved_join west'
 must "and is blocked for another reason" approved revoke --cluster west --block
