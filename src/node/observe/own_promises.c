@@ -264,7 +264,7 @@ bool own_promises_watch(struct node *n)
 
 static bool has_sound_peer(struct node *n)
 {
-	for (size_t i = 0; i < n->peers_n; i++) {
+	for (size_t i = 0; n->view != NULL && i < n->peers_n; i++) {
 		const struct peer *p = &n->peers[i];
 
 		if (p->issuing && !p->doors_only && peers_is_heard(n, p->id) &&
