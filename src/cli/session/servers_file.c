@@ -326,16 +326,19 @@ static bool rewrite(
 	return changed;
 }
 
-bool servers_file_has_member(const struct session *s, const struct ca_view *v)
+bool servers_file_is_of_removed(
+    const struct session *s, const struct ca_view *v)
 {
 	CLEANUP(buf_free) struct buf text = {0};
-	bool has = false;
+	bool removed = false, member = false;
 
 	servers_file_read(s, &text);
 	for (size_t i = 0; i < v->nodes_n; i++)
-		has |= !v->nodes[i].removed &&
-		       lists_node(buf_span(&text), &v->nodes[i]);
-	return has;
+		if (lists_node(buf_span(&text), &v->nodes[i])) {
+			removed |= v->nodes[i].removed;
+			member |= !v->nodes[i].removed;
+		}
+	return removed && !member;
 }
 
 void servers_file_follow(

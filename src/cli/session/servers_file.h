@@ -26,7 +26,8 @@ void servers_file_follow(
 bool servers_file_saw_node(const struct session *s, const char *server);
 /* Lists one more server, unless it is there. */
 void servers_file_add(const struct session *s, const char *server);
-/* Does the file lead to any of the view's present nodes? */
-bool servers_file_has_member(const struct session *s, const struct ca_view *v);
+/* Does the file list nodes that the view has removed, and no other node? */
+bool servers_file_is_of_removed(
+    const struct session *s, const struct ca_view *v);
 
 #endif

@@ -387,7 +387,8 @@ static enum code read_trust(
 	/* A mere look at a copy, as in a drill, must not redirect the
 	 * directory. */
 	if (rc == E_OK && !s->unkept && s->key != NULL &&
-	    (!s->following || s->listed || servers_file_has_member(s, *out))) {
+	    (!s->following || s->listed ||
+		!servers_file_is_of_removed(s, *out))) {
 		servers_file_follow(s, *out, s->proved || vouched);
 		servers_expected_prune(s, *out);
 		/* It has asked one node, perhaps a stolen one, for its own
