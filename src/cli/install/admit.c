@@ -407,9 +407,9 @@ static enum code may_admit(
 		return rc;
 	/* Any operator can submit a request that has its signatures. */
 	if (!acts)
-		return is_requested(m, s)
-			   ? readmit_check_seal_key(in, s, true, may, e)
-			   : E_OK;
+		return fs_is_absent(m->path)
+			   ? E_OK
+			   : readmit_check_seal_key(in, s, true, may, e);
 	if ((rc = session_seen(in->s, &v, e)) != E_OK ||
 	    (former = domain_member(v, s->n->name)) == NULL)
 		return rc;
