@@ -331,9 +331,9 @@ void restoring_tell_gap(FILE *f, struct session *s, const struct ca_restore *r)
 		    "suspension that only that node has received.\n",
 		    (unsigned long long)r->lost, from, until);
 	if (until[0] != '\0' && status->level < CA_LEVEL_1_4)
-		(void)fputs("Below feature level 10, those of them that it had "
-			    "revoked pass again with its next CRL. If there "
-			    "are any, rotate and revoke its issuer: see "
+		(void)fputs("Below feature level 10, a certificate that it has "
+			    "issued and revoked offline passes again. If there "
+			    "is one, rotate and revoke its issuer: see "
 			    "docs/how-to/rotate-issuers.md.\n",
 		    f);
 }

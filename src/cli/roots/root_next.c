@@ -61,9 +61,11 @@ static uint64_t first_with(const struct session *s, struct span der)
 bool root_has_new_key(struct session *s)
 {
 	const struct ca_view *v;
+	uint64_t index;
 
 	return session_seen(s, &v, NULL) == E_OK &&
-	       first_with(s, v->root.spki) == first_with(s, v->root_cert);
+	       (index = first_with(s, v->root.spki)) != 0 &&
+	       index == first_with(s, v->root_cert);
 }
 
 /* A next root that stands in the log, and is known no more, was withdrawn: by
