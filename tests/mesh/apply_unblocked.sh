@@ -4,6 +4,8 @@ set -u
 # shellcheck source=tests/mesh/signers_lib.sh
 . "$(dirname "$0")/signers_lib.sh"
 signers_new
+edit 's/^  carol:.*/&\n  dave: {role: revoker}/'
+must "dave makes a key" q operator setup dave -f quorate.yaml --identity "$T/dave"
 expect 6 "the nodes are installed" 'must sign approval.pem' run --root-key-dir "$T/vault"
 must "bob signs" bob_signs
 expect 6 "and admitted" 'install Istio in east' run
@@ -30,6 +32,7 @@ expect 6 "a seal key from before other signing keys must go, although a request 
 mv "$T/note" "$T/admin/new-seal-west-2"
 expect 0 "the signer gets the warning too" "$unblocked" bob_signs
 expect 6 "another administrator cannot check the seal key" 'the administrator who wrote the approval request must run' bob run --prune --readmit west
+QUORATE_IDENTITY=$T/dave expect 6 "nor can another operator" 'the administrator who wrote the approval request must run' run --prune --readmit west
 expect 1 "nor can submit" 'seal key must be checked first. Have alice run: quorate apply -f quorate.yaml --prune --readmit west$' q submit approval.pem
 same "so the node has no vote yet" '1 east' "$(voters)"
 expect 6 "the requester's run ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
