@@ -22,7 +22,8 @@ static enum code io_error(struct err *e, const char *doing, const char *path)
 	    : saved == EEXIST ? E_EXISTS
 	    : saved == EACCES ? E_DENIED
 			      : E_IO,
-	    "%s %s: %s", doing, path, strerror(saved));
+	    "%s %s: %s%s", doing, path, strerror(saved),
+	    saved == ENOSPC ? "; free some disk space" : "");
 }
 
 /* Is the last part of path that exists a link to nothing? */

@@ -329,7 +329,8 @@ static enum code keep(
 {
 	enum code rc = save(s, v, head, e);
 
-	if (rc != E_OK && (s->urgent || access(s->dir, W_OK) != 0)) {
+	if (rc != E_OK &&
+	    (s->urgent || rc == E_EXHAUSTED || access(s->dir, W_OK) != 0)) {
 		(void)fprintf(s->err,
 		    "quorate: warning: " SESSION_TRUST
 		    " cannot be saved in the operator directory, which is full "

@@ -29,12 +29,22 @@ mounted() { # directory, command...
 	# shellcheck disable=SC2016 # sh expands it
 	unshare --map-root-user --mount sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "$T/$1" quorate "${@:2}" --identity "$T/$1"
 }
+on_full_disk() { # directory, command...
+	mkdir -p "$T/full"
+	# shellcheck disable=SC2016 # sh expands it
+	unshare --map-root-user --mount sh -c 'mount -t tmpfs -o size=256k full "$1" && cp -a "$0/." "$1" &&
+		{ cat /dev/zero >"$1/filler"; cd "$1" && shift && exec "$@"; }' "$T/$1" "$T/full" quorate "${@:2}" --identity "$T/full"
+}
 cp -r signer stale
 if unshare --map-root-user --mount true 2>/dev/null; then
 	expect 0 "one on a read-only file system needs no option" 'full or read-only' mounted stale audit
 	must "a change is requested" asks ttl.pem policy set --ttl-default 12h
 	must "and signed" as_bob sign ttl.pem --yes
 	expect 0 "that directory submits it, and knows the outcome" 'full or read-only' mounted stale submit ttl.pem
+	must "another is requested" asks_and_signs ttl.pem policy set --ttl-default 11h
+	expect 0 "so does one on a full disk" 'full or read-only' on_full_disk admin submit "$T/ttl.pem"
+	expect 1 "a request that does not fit there names the next step" 'No space left on device; free some disk space' \
+		on_full_disk admin policy set --ttl-default 10h
 else
 	echo "skip a read-only file system: there are no mount namespaces"
 fi
