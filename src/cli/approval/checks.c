@@ -46,7 +46,7 @@ struct step {
 static enum code check_policy(const struct step *t, struct err *e)
 {
 	(void)e;
-	signatures_warn(t->s->err, t->was, &t->c->u.set_policy);
+	signatures_warn_lowered(t->s->err, t->was, &t->c->u.set_policy);
 	recovery_cluster_warn(t->s->err, t->was, &t->c->u.set_policy);
 	return E_OK;
 }
@@ -432,6 +432,18 @@ static uint64_t trust_index(const struct session *s)
 	return ca_replay_view(s->trust, &v, NULL) == E_OK ? v->trust_index : 0;
 }
 
+/* Only the end counts, because one request may replace an administrator. */
+static enum code check_signers(
+    struct session *s, struct ca_replay *copy, struct err *e)
+{
+	const struct ca_view *was, *is;
+	enum code rc = ca_replay_view(s->trust, &was, e);
+
+	if (rc == E_OK && (rc = ca_replay_view(copy, &is, e)) == E_OK)
+		signatures_warn_spare_gone(s->err, was, is);
+	return rc;
+}
+
 enum code checks_run(struct session *s, struct checks *k, struct err *e)
 {
 	CLEANUP(ca_replay_closep) struct ca_replay *copy = NULL;
@@ -449,6 +461,8 @@ enum code checks_run(struct session *s, struct checks *k, struct err *e)
 	     i++)
 		rc = take_step(s, k, copy, &series, &k->commands[i], e);
 	ca_series_end(&series);
+	if (rc == E_OK && k->refusal.code == E_OK)
+		rc = check_signers(s, copy, e);
 	if (rc == E_OK && trust_index(s) != read_at)
 		return err_set(
 		    e, E_STALE, "the trust configuration has just changed");

@@ -115,6 +115,7 @@ static void print_skipped(FILE *f, struct session *s, struct request *r)
 	}
 	for (size_t i = 0; i < env->commands_n; i++)
 		env->commands[i].force = forced[i];
+	err_drop_tail(&why); /* its next step is meant for the requester */
 	if (rc == E_DENIED || rc == E_CONFLICT || rc == E_UNAVAILABLE)
 		print_reason(f,
 		    any ? "Warning: it is forced, which overrides this: "

@@ -1,4 +1,4 @@
-/* signatures.c -- The warnings of init and policy set. */
+/* signatures.c -- Warnings about the number of signatures. */
 #include "cli/policy/signatures.h"
 
 #include "ca/apply/oversight.h"
@@ -14,8 +14,7 @@ void signatures_warn_no_spare(FILE *f, uint32_t signatures, size_t admins)
 		    admins);
 }
 
-void signatures_warn(
-    FILE *f, const struct ca_view *v, const struct ca_policy *p)
+static size_t count_admins(const struct ca_view *v)
 {
 	size_t admins = 0;
 
@@ -23,8 +22,21 @@ void signatures_warn(
 		if (!v->operators[i].removed &&
 		    (v->operators[i].roles & CA_ROLE_ADMIN) != 0)
 			admins++;
-	if (p->admin_signatures != v->policy.admin_signatures)
-		signatures_warn_no_spare(f, p->admin_signatures, admins);
+	return admins;
+}
+
+void signatures_warn_spare_gone(
+    FILE *f, const struct ca_view *was, const struct ca_view *is)
+{
+	if (is->policy.admin_signatures != was->policy.admin_signatures ||
+	    count_admins(is) < count_admins(was))
+		signatures_warn_no_spare(
+		    f, is->policy.admin_signatures, count_admins(is));
+}
+
+void signatures_warn_lowered(
+    FILE *f, const struct ca_view *v, const struct ca_policy *p)
+{
 	if (v->level >= CA_LEVEL_1_2 && ca_signatures_lowered(&v->policy, p))
 		(void)fputs("Warning: lowering a signature count raises an "
 			    "alarm on every node until it is "

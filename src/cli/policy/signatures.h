@@ -8,8 +8,11 @@
 
 /* If several must sign, and no administrator is spare. */
 void signatures_warn_no_spare(FILE *f, uint32_t signatures, size_t admins);
+/* The same, if the change from `was` to `is` causes it. */
+void signatures_warn_spare_gone(
+    FILE *f, const struct ca_view *was, const struct ca_view *is);
 /* Before p replaces the policy of v. */
-void signatures_warn(
+void signatures_warn_lowered(
     FILE *f, const struct ca_view *v, const struct ca_policy *p);
 
 #endif

@@ -213,11 +213,14 @@ static enum code check_evidence(const struct rotation_gate *g, struct err *e)
 	if (now_ms >= from_ms)
 		return E_OK;
 	time_text_from(when, from_ms / 1000 + 1, now_ms / 1000);
-	return err_set(e, E_CONFLICT,
+	rc = err_set(e, E_CONFLICT,
 	    "every node publishes the roots, but workloads load them only when "
-	    "they renew; the last one will have renewed %s. Run this command "
-	    "again then, or see docs/how-to/rotate-root.md#rotate-quickly",
+	    "they renew; the last one will have renewed %s",
 	    when);
+	err_append(e, 0,
+	    ". Run this command again then, or see "
+	    "docs/how-to/rotate-root.md#rotate-quickly");
+	return rc;
 }
 
 static enum code check_polled(const struct rotation_gate *g, struct err *e)
@@ -230,12 +233,15 @@ static enum code check_polled(const struct rotation_gate *g, struct err *e)
 	if (ms == 0)
 		return rc;
 	time_text_from(when, ms / 1000 + 1, clock_unix_ms() / 1000);
-	if (!g->force)
-		return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
+	if (!g->force) {
+		rc = err_set(e, E_CONFLICT,
 		    "trust domains that poll the bundle endpoint may not have "
-		    "the new root yet; run this command again %s (--force may "
-		    "cut them off)",
+		    "the new root yet");
+		err_append(e, ERR_OFFERS_FORCE,
+		    "; run this command again %s (--force may cut them off)",
 		    when);
+		return rc;
+	}
 	output_warnings(g->s->err,
 	    span_str(
 		"Warning: trust domains that poll the bundle endpoint may not "
@@ -262,11 +268,13 @@ static enum code check_replaced(const struct rotation_gate *g,
 	if (rc != E_OK || now_ms >= due_ms)
 		return rc;
 	time_text_from(when, due_ms / 1000 + 1, now_ms / 1000);
-	return err_set_kind(e, E_CONFLICT, ERR_OFFERS_FORCE,
+	rc = err_set(e, E_CONFLICT,
 	    "certificates of the replaced issuer %.*s verify only under the "
-	    "previous root; the last one expires %s. Run this command again "
-	    "then (--force cuts those workloads off)",
+	    "previous root; the last one expires %s",
 	    SPAN_ARG(is->name), when);
+	err_append(e, ERR_OFFERS_FORCE,
+	    ". Run this command again then (--force cuts those workloads off)");
+	return rc;
 }
 
 enum code rotation_check_takeover(const struct rotation_gate *g, struct err *e)

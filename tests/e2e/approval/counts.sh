@@ -16,4 +16,6 @@ must "the node is ready" node_wait east
 expect 1 "policy set warns too" 'all 3 administrators must sign' q policy set --admin-signatures 3
 expect 1 "and announces the alarm for a lower count" 'raises an alarm' q policy set --revoke-signatures 1
 check "another change has no warning" prints_no Warning asks other.pem policy set --ttl-default 12h
+expect 1 "the removal of the spare administrator warns" 'all 2 administrators must sign' q operator remove carol
+check "a new one does not" prints_no Warning asks other.pem operator add dave --new dave
 finish
