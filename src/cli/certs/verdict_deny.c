@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define RULES_OFF "deny rules are off (docs/how-to/deny-rules.md)"
+
 struct rows {
 	struct deny_verdict *v;
 	size_t n;
@@ -58,8 +60,7 @@ static void note_answer(struct rows *r, const struct node_answer *a)
 		    "down, start a standby istiod "
 		    "(docs/runbooks/primary-lost.md)");
 	else if (find(r, a->cluster) != NULL)
-		note(r, a->cluster, DENY_OFF,
-		    "deny rules are off (docs/how-to/deny-rules.md)");
+		note(r, a->cluster, DENY_OFF, RULES_OFF);
 	for (size_t i = 0; i < a->policies_n; i++) {
 		const char *cluster = a->policies[i].cluster;
 		const char *why = why_missing(a, cluster);
@@ -85,12 +86,15 @@ static bool all_are_linked(const struct verdict_facts *f)
  * proxies from that istiod. */
 static void follow_primaries(struct rows *r, bool linked)
 {
-	size_t written = 0, others = 0;
+	size_t written = 0, off = 0, others = 0;
 
 	for (size_t i = 0; i < r->n; i++) {
 		written += r->v[i].state == DENY_WRITTEN;
+		off += r->v[i].state == DENY_OFF;
 		others += r->v[i].state != DENY_PRIMARY;
 	}
+	for (size_t i = 0; off > 0 && off == others && i < r->n; i++)
+		r->v[i].why = RULES_OFF;
 	for (size_t i = 0; written > 0 && written == others && i < r->n; i++) {
 		if (r->v[i].state != DENY_PRIMARY)
 			continue;

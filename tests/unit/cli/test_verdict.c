@@ -204,6 +204,23 @@ TEST(each_kind_of_revocation_with_each_state_of_the_issuers_node)
 		}
 }
 
+TEST(a_remote_gets_no_rule_from_a_primary_that_has_them_off)
+{
+	const struct node_answer east = {.cluster = "east"},
+				 west = {.cluster = "west", .remote = true};
+	const struct verdict_member both[] = {
+	    {.id = 1, .cluster = "east", .issues = true, .answer = &east},
+	    {.id = 2, .cluster = "west", .issues = true, .answer = &west}};
+	struct deny_verdict rows[VERDICT_CLUSTERS_MAX];
+
+	assert_int_equal(
+	    verdict_of_rule(
+		&(struct verdict_facts){.members = both, .members_n = 2}, rows),
+	    2);
+	assert_int_equal(rows[1].state, DENY_PRIMARY);
+	assert_non_null(strstr(rows[1].why, "deny rules are off"));
+}
+
 TEST(a_command_that_revokes_nothing_has_no_means)
 {
 	static const struct ca_admin lift = {
