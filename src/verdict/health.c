@@ -108,28 +108,38 @@ static void follow_alarm(const struct verdict *v)
 
 static void end_suspension(const struct verdict *v)
 {
-	put(v, "next",
-	    "If that node is stolen, remove it and revoke its issuers: see "
-	    "%s. If it is not, let it run, and then run: quorate issuer "
-	    "suspend %s --lift",
-	    alarm_advice(ALARM_suspended)->runbook, v->f->suspended_cluster);
+	const char *runbook = alarm_advice(ALARM_suspended)->runbook;
+
+	if (v->f->suspended_removed)
+		put(v, "next",
+		    "That node is removed. Replace it, and then revoke its "
+		    "issuers: see %s.",
+		    runbook);
+	else
+		put(v, "next",
+		    "If that node is stolen, remove it and revoke its issuers: "
+		    "see "
+		    "%s. If it is not, let it run, and then run: quorate "
+		    "issuer "
+		    "suspend %s --lift",
+		    runbook, v->f->suspended_cluster);
 }
 
 static void start_voters(const struct verdict *v)
 {
 	if (v->f->away.n == 0 && v->f->not_asked > 0)
 		put(v, "next",
-		    "Start the node that did not answer, or repair the "
-		    "network. "
-		    "If a volume is lost, see " RUNBOOKS "lost-volume.md.");
+		    "Start or restart the node that did not answer, or repair "
+		    "the network. If a volume is lost, see " RUNBOOKS
+		    "lost-volume.md.");
 	else if (v->f->away.n == 0)
 		follow_alarm(v);
 	else if (v->f->to_start.n == 0)
 		end_suspension(v);
 	else
 		put(v, "next",
-		    "Start %s, or repair the network. If a volume is lost, "
-		    "see " RUNBOOKS "lost-volume.md.",
+		    "Start or restart %s, or repair the network. If a volume "
+		    "is lost, see " RUNBOOKS "lost-volume.md.",
 		    numbered(&v->f->to_start));
 }
 

@@ -282,7 +282,8 @@ static void read_held(struct health_facts *f, const json_t *status)
 static void read_suspended(struct health_facts *f, const json_t *status)
 {
 	const json_t *rows = json_object_get(status, "suspended");
-	const json_t *first = json_array_get(rows, 0);
+	const json_t *first = json_array_get(rows, 0), *m;
+	size_t i;
 
 	f->owed = json_array_size(json_object_get(status, "owed"));
 	f->suspended = json_array_size(rows);
@@ -290,6 +291,12 @@ static void read_suspended(struct health_facts *f, const json_t *status)
 	f->suspended_cluster = text(first, "cluster");
 	f->suspended_since = text(first, "since");
 	f->suspended_published = says(status, "suspended_published");
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		f->suspended_removed |=
+		    number(m, "id") == number(first, "node") &&
+		    has(m, "state", "removed");
+	}
 }
 
 static bool is_stolen_and_open(const json_t *status, const char *cluster)

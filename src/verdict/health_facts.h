@@ -71,7 +71,7 @@ struct health_facts {
 	size_t suspended;
 	unsigned long long suspended_id;
 	const char *suspended_cluster, *suspended_since;
-	bool suspended_published;
+	bool suspended_published, suspended_removed;
 	size_t owed; /* steps after a theft */
 	/* It has pods that are cut off, no node since a theft, and no block. */
 	const char *stolen_cluster;
