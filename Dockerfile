@@ -15,7 +15,7 @@ RUN make image ARCHES="$(dpkg --print-architecture)" IMAGE_ROOT=/image
 FROM scratch
 COPY --from=build /image /
 LABEL org.opencontainers.image.title=quorate \
-      org.opencontainers.image.version=1.4.0-dev \
+      org.opencontainers.image.version=1.4.0 \
       org.opencontainers.image.licenses=Apache-2.0
 USER 65532:65532
 WORKDIR /var/lib/quorate

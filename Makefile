@@ -9,7 +9,7 @@ MAKEFLAGS += --no-builtin-rules
 
 PREFIX ?= /usr/local
 LIBDIR ?= $(PREFIX)/lib
-VERSION := 1.4.0-dev
+VERSION := 1.4.0
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
 
 empty :=
