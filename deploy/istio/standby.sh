@@ -262,6 +262,7 @@ start() {
 # may repeat a refused stop.  A deny rule that only the remote has would be lost.
 stop() {
 	local ours theirs
+	need_release
 	if is_edited; then store_edits; else fetch; fi
 	check_ready
 	# The primary may have finished an upgrade that the remote has not, and Helm need not have installed it.

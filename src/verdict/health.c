@@ -112,8 +112,8 @@ static void end_suspension(const struct verdict *v)
 
 	if (v->f->suspended_removed)
 		put(v, "next",
-		    "That node is removed. Replace it, and then revoke its "
-		    "issuers: see %s.",
+		    "That node is removed. Once its cluster has a new node, "
+		    "revoke its issuers: see %s.",
 		    runbook);
 	else
 		put(v, "next",

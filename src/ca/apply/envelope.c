@@ -77,8 +77,9 @@ enum code envelope_check_fresh(const struct ca *ca, const struct ca_view *v,
 	if (rc == E_OK && val.len != 0 && ca->received_ms != 0)
 		return E_OK;
 	if (rc == E_OK)
-		return refuse(
-		    out, CA_REPLAYED, "this command was already applied");
+		return refuse(out, CA_REPLAYED,
+		    "this command was already applied or refused; quorate "
+		    "audit lists it if it was applied");
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 

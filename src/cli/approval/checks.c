@@ -252,12 +252,13 @@ static enum code check_chain(const struct step *t,
 
 	if (ca_upstream_anchors(u) && !ca_upstream_anchors(had) &&
 	    !ca_upstream_anchors(&t->was->upstream) &&
-	    (revoked = distrust_former_issuer(t->was)) != NULL)
+	    (revoked = distrust_former_issuer(
+		 t->was, had != &t->was->upstream)) != NULL)
 		(void)fprintf(t->s->err,
 		    "Warning: the revoked issuer %.*s of an earlier root may "
-		    "verify under the corporate root. Whoever has its key "
-		    "could "
-		    "then pose as istiod or as a node.\n",
+		    "verify under the corporate root, if that has certified "
+		    "the earlier one. Whoever has its key could then pose as "
+		    "istiod or as a node.\n",
 		    SPAN_ARG(revoked->name));
 	for (size_t i = 0; same && i < u->certs_n; i++)
 		same = span_eq(had->certs[i], u->certs[i]);

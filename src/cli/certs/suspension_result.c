@@ -254,7 +254,8 @@ static void print_ambient_advice(FILE *f, struct session *s)
 		(void)fputs(
 		    "ztunnel keeps the tunnels that a thief has open. To "
 		    "close them, and all other connections of ambient "
-		    "pods, run in each healthy cluster: kubectl "
+		    "pods, run in each healthy cluster, with ztunnel's "
+		    "namespace: kubectl "
 		    "--namespace istio-system rollout restart "
 		    "daemonset/ztunnel\n",
 		    f);

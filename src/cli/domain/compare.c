@@ -57,10 +57,11 @@ static void compare_anchor(struct comparing *c)
 		    wanted != NULL ? "not " : "");
 	else if (wanted != NULL && strcmp(wanted, "corporate") == 0 &&
 		 !ca_upstream_anchors(u) &&
-		 distrust_former_issuer(c->v) != NULL)
+		 distrust_former_issuer(c->v, false) != NULL)
 		say(c, c->d->drift,
-		    "The trust anchor is own (set root.anchor to that, because "
-		    "a revoked issuer may verify under the corporate root)");
+		    "The trust anchor is own (set root.anchor to that if an "
+		    "earlier root was under this corporate root, because a "
+		    "revoked issuer of it would verify again)");
 	else if (wanted != NULL &&
 		 strcmp(wanted, ca_anchor_word(u->anchor)) != 0)
 		say(c, c->d->drift,

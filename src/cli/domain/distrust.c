@@ -118,13 +118,15 @@ enum code distrust_ever(struct session *s, const char *cluster, bool *was,
 	return E_OK;
 }
 
-const struct ca_issuer *distrust_former_issuer(const struct ca_view *v)
+const struct ca_issuer *distrust_former_issuer(
+    const struct ca_view *v, bool of_next)
 {
 	for (const struct ca_issuer *is = v->issuers;
 	     is < v->issuers + v->issuers_n; is++)
 		if (is->state == CA_ISSUER_REVOKED &&
 		    is->not_after_s >= clock_unix_ms() / 1000 &&
-		    !pki_ca_crypto().names_issuer(is->cert, v->root_cert))
+		    ((of_next && v->upstream.certs_n > 0) ||
+			!pki_ca_crypto().names_issuer(is->cert, v->root_cert)))
 			return is;
 	return NULL;
 }

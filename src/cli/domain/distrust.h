@@ -22,8 +22,11 @@ enum code distrust_find(struct session *s, const char *cluster,
 enum code distrust_ever(struct session *s, const char *cluster, bool *was,
     size_t *blocks, struct err *e) MUST_CHECK;
 /* A revoked issuer of an earlier root that has not expired; or NULL.  Under a
- * corporate anchor it may pass with verifiers that check no CRL. */
-const struct ca_issuer *distrust_former_issuer(const struct ca_view *v);
+ * corporate anchor it may pass with verifiers that check no CRL.
+ * of_next: the anchor is the next root's, so the current root is earlier too.
+ */
+const struct ca_issuer *distrust_former_issuer(
+    const struct ca_view *v, bool of_next);
 /* A clause about the cluster, such as "its node is suspended". */
 const char *distrust_reason(enum distrust is);
 

@@ -295,6 +295,15 @@ enum code trust_check_root_file(
 	return rc;
 }
 
+static bool has_root(const struct session *s, const struct ca_view *v)
+{
+	CLEANUP(buf_free) struct buf der = {0};
+
+	return pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &der,
+		   NULL) == E_OK &&
+	       span_eq(buf_span(&der), v->root_cert);
+}
+
 /* The folder trusts the root that took over, as the one before says.  What else
  * is in the file stays: a proxy's, say. */
 static enum code keep_root(
@@ -302,14 +311,12 @@ static enum code keep_root(
 {
 	static const char end[] = "-----END CERTIFICATE-----\n";
 	struct span had = buf_span(&s->root_pem);
-	CLEANUP(buf_free) struct buf der = {0};
 	struct buf pem = {0};
 	const uint8_t *rest;
-	enum code rc = pki_pem_first(had, "CERTIFICATE", &der, e);
-	bool same = rc == E_OK && span_eq(buf_span(&der), v->root_cert);
+	enum code rc;
 
-	if (rc != E_OK || same || s->key == NULL)
-		return rc;
+	if (has_root(s, v) || s->key == NULL)
+		return E_OK;
 	rest = memmem(had.p, had.len, end, sizeof(end) - 1);
 	rc = pki_pem_add(&pem, "CERTIFICATE", v->root_cert, e);
 	if (rc == E_OK && rest != NULL) {
@@ -329,8 +336,9 @@ static enum code keep(
 {
 	enum code rc = save(s, v, head, e);
 
-	if (rc != E_OK &&
-	    (s->urgent || rc == E_EXHAUSTED || access(s->dir, W_OK) != 0)) {
+	/* A new root must not go unrecorded where its key is kept. */
+	if (rc != E_OK && (s->urgent || access(s->dir, W_OK) != 0 ||
+			      (rc == E_EXHAUSTED && has_root(s, v)))) {
 		(void)fprintf(s->err,
 		    "quorate: warning: " SESSION_TRUST
 		    " cannot be saved in the operator directory, which is full "

@@ -451,10 +451,6 @@ static void print_brief(FILE *f, const struct node_status *st)
 			(void)json_array_append(
 			    current, json_array_get(rows, i));
 	print_members(f, current, brief_members);
-	if (st->rotation_due_ms != 0)
-		(void)fputs("\nA root rotation has begun. quorate root rotate "
-			    "--dry-run shows its next step.\n",
-		    f);
 	(void)minute_text(backup, st->last_backup);
 	(void)fprintf(f, "\nLast backup: %s. For more, add --all.\n",
 	    backup[0] != '\0' ? backup

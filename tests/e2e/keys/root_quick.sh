@@ -34,11 +34,9 @@ clock_set 130
 for who in cart till; do must "a pod of $who starts" wait_for 20 starts $who $who-1; done
 for n in 1 2; do must "a holder without a name gets a certificate" request "$T/vm-$n" "$(token east shop vm --pod '')"; done
 
-check "status knows of no rotation" prints_no 'rotation' on_terminal status
 expect 0 "a dry run begins nothing" '1 of 3, would distribute a new root' q "${look[@]}"
 expect 2 "nor does it pretend to check a chain" 'cannot be combined with --chain' q "${look[@]}" --chain none.pem
 expect 0 "step 1 says which passphrase the new key has" 'gets the passphrase in --passphrase-file' q "${rotate[@]}"
-expect 0 "status says that it has begun" 'A root rotation has begun' on_terminal status
 expect 0 "it is too early to force step 2" 'Do not add --force yet' q "${look[@]}"
 check "a script learns that too" holds '.force_ms > 0 and (.delegated | not)' < <(q "${look[@]}" -o json)
 clock_set 260
