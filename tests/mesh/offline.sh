@@ -27,7 +27,7 @@ must "connections get a limited duration" typed_shared DestinationRule s/60s/2s/
 must "except those to istiod" typed DestinationRule
 must "Envoys subscribe to CRLs" typed_shared revocation.yaml
 expect 0 "istio-system is left to the primary, for ztunnel" 'already in effect' \
-	q cluster set-jwks primary --from-node --namespaces '*,istio-system'
+	env -C "$T" quorate cluster set-jwks primary --from-node --namespaces '*,istio-system'
 
 # ---- The nodes are cut apart, and restart ----
 

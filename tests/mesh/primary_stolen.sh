@@ -178,7 +178,8 @@ leaked=$(seal_key)
 check "till accepts a key that the remote's former node certified" served own
 same "status lists that node" 'quorate member remove 2' "$(owed_next exposed-node/2)"
 must "which is removed" approved member remove 2
-expect 6 "a newer file names another entry of the Secret" 'remote: give the chart' \
+must "the Secret gets another entry" ours patch secret quorate-seal --patch "stringData: {key-2: '$(openssl rand -hex 32)'}"
+expect 6 "a newer file names it" 'remote: give the chart' \
 	apply_edited 's/remote: {/&values: {sealKey: {key: key-2}}, /'
 must "the Secret is deleted" ours delete secret quorate-seal
 expect 6 "apply, with the older file, asks which is right" 'no longer states: sealKey' apply_edited ''

@@ -19,8 +19,10 @@ SERVICE=$NET.200
 service_leads_to() { # node
 	iptables -t nat -I OUTPUT -d "$SERVICE" -p tcp -j DNAT --to-destination "${ADDR[$1]}"
 }
-connections() { # node: the client side of those to its gRPC port, but for its own probes
-	ss -Htn state established src "${ADDR[$1]}:8443" not dst "${ADDR[$1]}" | awk '{ print $4 }' | grep .
+# The node's own probes come from the same address as the Envoy, but not through the Service.
+connections() { # node: the client ports of those that the Service has led to it
+	ss -Htn state established src "${ADDR[$1]}:8443" | awk '{ sub(/.*:/, "", $4); print $4 }' |
+		grep -xFf <(ss -Htn state established dst "$SERVICE:8443" | awk '{ sub(/.*:/, "", $3); print $3 }')
 }
 only_connection_is() { # node connection
 	[ -n "$2" ] && [ "$(connections "$1")" = "$2" ]
