@@ -21,6 +21,10 @@ asks() { # file command...
 		mv "${written[0]}" "$file"
 }
 
+asks_ahead() { # file command...: on a machine whose clock is five minutes ahead; call clock_make first
+	clock_step 300 ahead.clock && SKEW_FILE=$T/ahead.clock LD_PRELOAD=$B/tests/skew.so asks "$@"
+}
+
 asks_and_signs() { # file command...
 	asks "$@" && as_bob sign "$1" --yes
 }

@@ -118,10 +118,8 @@ static void end_suspension(const struct verdict *v)
 	else
 		put(v, "next",
 		    "If that node is stolen, remove it and revoke its issuers: "
-		    "see "
-		    "%s. If it is not, let it run, and then run: quorate "
-		    "issuer "
-		    "suspend %s --lift",
+		    "see %s. If it is not, let it run, and then run: quorate "
+		    "issuer suspend %s --lift",
 		    runbook, v->f->suspended_cluster);
 }
 

@@ -10,10 +10,6 @@ set -u
 world_new
 cd "$T" || exit 1
 
-asks_ahead() { # file command...: on a machine whose clock is five minutes ahead
-	clock_step 300 ahead.clock && SKEW_FILE=$T/ahead.clock LD_PRELOAD=$B/tests/skew.so asks "$@"
-}
-
 must "a clock can be set" clock_make
 must "two administrators found a trust domain" domain_new east "${TWO[@]}"
 node_name west
