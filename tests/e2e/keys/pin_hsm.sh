@@ -14,8 +14,11 @@ faults() { # fault...: and forgets the logins so far
 }
 logins() { same "$2" "$1" "$(wc -c <"$HSM_FAULTS/logins")"; } # number claim
 unready() { fails_with "the issuer keys' HSM: .*$1" node_ready east; }
-# The states are asked for in the order in which a node passes through them.
-patient() { fails_with '^starting$|HSM: .*being opened' node_ready east || node_ready east; }
+# A node that starts passes through several states, so one answer must decide.
+patient() {
+	local said
+	said=$(node_ready east 2>&1) || ! grep -vE '^curl: .*503|^starting$|^no leader|HSM: .*being opened' <<<"$said"
+}
 typing() { python3 "$ROOT/tests/e2e/typist.py" "$@"; }
 alice() { # PIN attribute
 	echo "${her_uri}$1" >"$T/alice/operator.key"
