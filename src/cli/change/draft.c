@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "ca/model/heirs.h"
 #include "cli/change/change.h"
 #include "cli/change/order.h"
 #include "cli/session/servers_expected.h"
@@ -142,29 +141,12 @@ enum code draft_add(
 
 /* ---- Writing ---- */
 
-/* blocked_since.h takes the time at which a request was written from its
- * expiry, and a clock that is ahead would hide a block. */
-static enum code date_request(
-    struct session *s, const struct part *p, uint64_t *now_ms, struct err *e)
-{
-	json_t *head;
-	bool admits = false;
-	enum code rc = E_OK;
-
-	for (size_t i = 0; i < p->n; i++)
-		admits |= ca_key_cluster_of(&p->commands[i]).len > 0;
-	if (admits && s->confirmed_ms == 0)
-		rc = session_confirm(s, &head, e);
-	*now_ms = admits ? s->confirmed_ms : clock_unix_ms();
-	return rc;
-}
-
 static enum code sign_part(struct session *s, const struct ca_view *v,
     const struct part *p, struct buf *out, uint32_t *wanted, struct err *e)
 {
 	uint32_t needs = ca_signatures_for(&v->policy, p->commands, p->n);
-	uint64_t now_ms;
-	enum code rc = date_request(s, p, &now_ms, e);
+	uint64_t expires_ms;
+	enum code rc = order_expiry(s, p->commands, p->n, &expires_ms, e);
 
 	if (rc != E_OK || p->n == 0)
 		return rc;
@@ -173,7 +155,7 @@ static enum code sign_part(struct session *s, const struct ca_view *v,
 	return pki_envelope_sign(out, s->key, v->trust_domain,
 	    p == &s->change->draft->trust ? span_of(v->chain, SHA256_LEN)
 					  : SPAN_EMPTY,
-	    now_ms + ORDER_LIFE_MS, p->commands, p->n, e);
+	    expires_ms, p->commands, p->n, e);
 }
 
 enum code draft_write(struct session *s, struct err *e)

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "ca/model/heirs.h"
 #include "cli/change/change.h"
 #include "cli/keys/pkcs11_uri.h"
 #include "cli/change/order_optional.h"
@@ -18,8 +19,30 @@
 #define NOTES "requests" /* in the operator directory */
 #define NOTE_NAME_SIZE (sizeof(NOTES "/") + 2 * CA_NONCE_LEN)
 #define OPERAND_MAX 55 /* an error has room for three of that length */
-#define NAMES_MAX 40    /* and for a list of signers of that length */
+#define NAMES_MAX 40   /* and for a list of signers of that length */
 #define NOTE_LIFE_S (30 * 86400ULL) /* an expired request may be made again */
+
+enum code order_expiry(struct session *s, const struct ca_admin *commands,
+    size_t n, uint64_t *out_ms, struct err *e)
+{
+	uint64_t now_ms = clock_unix_ms();
+	bool admits = false;
+	json_t *head;
+	enum code rc = E_OK;
+
+	for (size_t i = 0; i < n; i++)
+		admits |= ca_key_cluster_of(&commands[i]).len > 0;
+	if (admits && s->local == NULL) {
+		if (s->confirmed_ms == 0)
+			rc = session_confirm(s, &head, e);
+		now_ms = s->confirmed_ms;
+	} else if (admits && s->local->clock_ms != 0 &&
+		   s->local->clock_ms < now_ms) {
+		now_ms = s->local->clock_ms;
+	}
+	*out_ms = now_ms + ORDER_LIFE_MS;
+	return rc;
+}
 
 static enum code save(
     const char *path, const struct order_blocks *b, struct err *e)
@@ -151,8 +174,8 @@ static enum code ask_approval(const struct ca_view *v,
 	CLEANUP(buf_free) struct buf names = {0};
 
 	buf_add_str(&names, " (");
-	if (signers_names(&names, v, env, false) == 0 || names.len > NAMES_MAX ||
-	    !buf_add_u8(&names, ')'))
+	if (signers_names(&names, v, env, false) == 0 ||
+	    names.len > NAMES_MAX || !buf_add_u8(&names, ')'))
 		buf_clear(&names);
 	(void)err_set(e, E_DENIED,
 	    "approval required: the approval request %.*s has %zu of %u "

@@ -9,6 +9,13 @@
 /* How long they have. */
 #define ORDER_LIFE_MS (CA_ENVELOPE_LIFE_MAX_MS - 3600000) /* clocks differ */
 
+/* When a request for these commands expires.  blocked_since.h takes the time at
+ * which it was written from that, and a clock that is ahead would hide a block.
+ * So one that admits a key is dated by the log, or without a quorum by the
+ * earlier of this machine's clock and that of the node that goes on alone. */
+enum code order_expiry(struct session *s, const struct ca_admin *commands,
+    size_t n, uint64_t *out_ms, struct err *e) MUST_CHECK;
+
 /* Signed bytes with the first signature, into s->change->copy_to or a new file
  * of the current folder. next: as in struct order_blocks.  Never E_OK: the text
  * says where it is, and what comes next.  Sets s->change->ordered if it is

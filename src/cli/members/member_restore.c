@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/fs.h"
 #include "ca/apply/restore.h"
 #include "ca/apply/upgrade.h"
@@ -206,20 +205,6 @@ static enum code print_restored(
 
 /* ---- The order ---- */
 
-/* A clock that is ahead would hide a later block from blocked_since.h.  There
- * may be no quorum to give the log's time, so a node's clock stands in. */
-static enum code find_expiry(struct session *s, uint64_t *out, struct err *e)
-{
-	uint64_t now_ms = clock_unix_ms();
-	const struct node_status *st;
-	enum code rc = session_status(s, &st, e);
-
-	if (rc == E_OK && st->clock_ms != 0 && st->clock_ms < now_ms)
-		now_ms = st->clock_ms;
-	*out = now_ms + ORDER_LIFE_MS;
-	return rc;
-}
-
 static enum code sign_and_send(struct restore *r, struct err *e)
 {
 	struct session *s = r->s;
@@ -233,7 +218,7 @@ static enum code sign_and_send(struct restore *r, struct err *e)
 	enum code rc;
 
 	memcpy(chain, r->v->chain, sizeof(chain));
-	if ((rc = find_expiry(s, &expires_ms, e)) == E_OK &&
+	if ((rc = order_expiry(s, c, 1, &expires_ms, e)) == E_OK &&
 	    (rc = s->change->steps->review(s, c, 1, wanted > 1, e)) == E_OK)
 		rc = restoring_note_signature(s, c, 1, expires_ms, e);
 	if (rc == E_OK)

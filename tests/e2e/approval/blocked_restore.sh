@@ -1,5 +1,5 @@
 #!/bin/bash
-# A request that restores a node is void once its cluster is blocked, whatever the requester's clock says.
+# A request that restores a node is void once its cluster is blocked, whatever the clocks of the requester and of one node say.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
@@ -10,6 +10,7 @@ set -u
 . "$ROOT/tests/restoring.sh"
 world_new
 cd "$T" || exit 1
+follows() { [ "$(leader "$1")" = east ]; }
 
 must "a clock can be set" clock_make
 must "a trust domain" domain_new east "$(sealed east)"
@@ -20,8 +21,14 @@ must "every node can be restored" wait_for 20 all_restorable east
 must "west is lost" node_kill west
 must "and is missed" wait_for 15 is_silent east west
 
-restore=(member restore west --data spare --seal-key west.seal)
-must "a requester whose clock is ahead asks to restore it" asks_ahead early.pem "${restore[@]}"
+must "east leads" q member transfer east
+must "south stops" node_stop south
+clock_step 300 ahead.clock
+SKEW_FILE=$T/ahead.clock node_start south
+must "and follows with a clock that is ahead" wait_for 20 follows south
+
+restore=(member restore west --data spare --seal-key west.seal --server "${ADDR[south]},${ADDR[east]}")
+must "a requester whose clock is ahead too asks that node first" asks_ahead early.pem "${restore[@]}"
 expect 0 "that request could be signed" 'Dry run. To sign' as_bob sign early.pem
 must "the cluster is blocked" approved revoke --cluster west --block
 expect 1 "now it cannot" 'admits a node in cluster west, which was blocked after' as_bob sign early.pem --yes
