@@ -36,8 +36,8 @@ static enum code applied(struct session *s, const json_t *answer,
 	if (s->proved)
 		return E_OK;
 	return err_wrap(e, E_TIMEOUT,
-	    "outcome unknown: %s reports the command as applied, but no "
-	    "majority of the nodes confirms it; check on another node "
+	    "outcome unknown: %s reports the command as applied, but that "
+	    "could not be verified; check on another node "
 	    "(--server) with `%s`%s",
 	    server, look,
 	    strcmp(look, "quorate audit") != 0 ? " and `quorate audit`" : "");

@@ -25,7 +25,7 @@ export QUORATE_IDENTITY=$T/disk/admin
 cat /dev/zero >disk/filler 2>/dev/null
 truncate -s -20K disk/filler
 
-expect 3 "step 2 reports no success while the keys are not switched" 'free some disk space' q "${rotate[@]}" 2
+expect 3 "step 2 reports no success while the keys are not switched" 'could not be verified.*free some disk space' q "${rotate[@]}" 2
 rm disk/filler
 must "the step is repeated with room" q "${rotate[@]}" 2
 check "and the new key is the root's" cmp admin/next-root.key disk/admin/root.key

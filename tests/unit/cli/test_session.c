@@ -673,7 +673,7 @@ TEST(a_node_that_logs_nothing_is_not_believed)
 {
 	for (node = KEEPS_IT; node <= SIGNS_ALONE; node++)
 		desk_expect("cluster remove west", EXIT_UNKNOWN,
-		    "no majority of the nodes confirms it");
+		    "but that could not be verified");
 	node = HONEST;
 	desk_expect("cluster add south", 0, "south");
 }
