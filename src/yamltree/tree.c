@@ -412,6 +412,24 @@ enum code yaml_tree_read(struct yaml_tree *t, struct span text, struct err *e)
 	return rc;
 }
 
+void yaml_hint_spaces(struct span text, struct err *e)
+{
+	struct span line;
+
+	for (size_t n = 1; span_line(&text, &line); n++) {
+		const uint8_t *at = memmem(line.p, line.len, "\xc2\xa0", 2);
+
+		if (at != NULL &&
+		    memchr(line.p, '#', (size_t)(at - line.p)) == NULL) {
+			err_append(e, 0,
+			    "; line %zu has a no-break space (U+00A0), which "
+			    "YAML does not read as a space",
+			    n);
+			return;
+		}
+	}
+}
+
 const struct yaml_value *yaml_get(const struct yaml_value *map, const char *key)
 {
 	for (size_t i = 0; map != NULL && map->kind == YAML_MAP && i < map->n;

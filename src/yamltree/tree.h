@@ -52,6 +52,9 @@ struct yaml_tree {
 enum code yaml_tree_read(
     struct yaml_tree *t, struct span text, struct err *e) MUST_CHECK;
 void yaml_tree_free(struct yaml_tree *t);
+/* Adds to an error about the text where its first no-break space outside a
+ * comment is.  Text that was copied from a web page can have them. */
+void yaml_hint_spaces(struct span text, struct err *e);
 
 /* NULL if that is no map, or has no such key. */
 const struct yaml_value *yaml_get(

@@ -407,6 +407,8 @@ enum code domain_file_parse(
 		r.line = r.f->tree.line;
 	else
 		rc = read_top(&r, e);
+	if (rc != E_OK)
+		yaml_hint_spaces(text, e);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s:%zu", path, r.line);
 }
 

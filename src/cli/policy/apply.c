@@ -73,9 +73,12 @@ enum code apply_settings(
 	struct declared d = {.path = path, .prune = cli_flag(a, "--prune")};
 	struct policy_plan p = {0};
 	struct session *s;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	enum code rc;
 
-	if (rc == E_OK)
+	/* It may be the quorate.yaml of a trust domain that is yet to exist. */
+	if (declared_is_empty(text))
+		return err_set(e, E_INVAL, "%s:1: the file is empty", path);
+	if ((rc = session_open(&s, a, SESSION_OPERATOR, e)) == E_OK)
 		rc = session_trust(s, &d.view, e);
 	if (rc == E_OK && (rc = declared_read(&d, text, e)) == E_OK)
 		rc = policy_plan_make(&p, s->trust, d.items, d.n, path, e);

@@ -475,7 +475,18 @@ enum code declared_read(struct declared *d, struct span text, struct err *e)
 		rc = each_pair(d, d->tree.top, second_pass, e);
 	if (rc == E_OK && d->prune)
 		rc = prune(d, e);
+	if (rc != E_OK)
+		yaml_hint_spaces(text, e);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s:%zu", d->path, d->line);
+}
+
+bool declared_is_empty(struct span text)
+{
+	struct yaml_tree t;
+	bool is = yaml_tree_read(&t, text, NULL) == E_OK && t.top == NULL;
+
+	yaml_tree_free(&t);
+	return is;
 }
 
 void declared_free(struct declared *d)

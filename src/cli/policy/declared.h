@@ -38,6 +38,8 @@ struct declared {
 enum code declared_read(
     struct declared *d, struct span text, struct err *e) MUST_CHECK;
 void declared_free(struct declared *d);
+/* Has it nothing but comments and empty documents? */
+bool declared_is_empty(struct span text);
 /* Does it set that cluster or profile? */
 bool declared_names(
     const struct declared *d, enum ca_admin_kind kind, struct span name);

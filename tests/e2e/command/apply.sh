@@ -57,6 +57,14 @@ expect 1 "and no cluster" 'every cluster' applies 'profiles: {ingress: {cluster:
 expect 1 "an escape sequence is shown, not sent" 'x\\x1b\[2K.*control character' applies 'clusters: {east: {issuer: "x\\e[2K"}}'
 expect 1 "a wildcard needs quotes" 'x.yaml:3: .*quote a value' applies 'profiles:\n  a:\n    dns: [*.a.example]'
 expect 1 "a file of comments prunes nothing" 'is empty' applies '# none\n---' --prune
+expect 1 "an empty file is named as such without an operator directory too" 'x.yaml:1: the file is empty' \
+	applies '' --identity "$T/nobody"
+nbsp='\xc2\xa0'
+expect 1 "a no-break space in the indentation is named" 'line 2 has a no-break space' applies "policy:\n$nbsp${nbsp}ttl-max: 1h"
+expect 1 "so is one after a colon in a quorate.yaml" 'line 2 has a no-break space' \
+	applies "# a${nbsp}comment\ntrust-domain:${nbsp}a.test\nnodes:\n  east: {}"
+expect 1 "one in a comment is not blamed" 'not a duration[^(]*$' applies "policy: # a${nbsp}comment\n  ttl-max: soon"
+expect 0 "and does no harm" 'Nothing changes' applies "policy: {} # a${nbsp}comment"
 expect 0 "values lose their blanks" 'audiences.* to a, istio-ca\.$' \
 	applies 'clusters:\n  east:\n    audience: >\n      a, istio-ca' --dry-run
 expect 0 "from-node can be false" 'Nothing changes' applies 'clusters: {east: {from-node: false}}\nprofiles:\n---'
