@@ -1,7 +1,7 @@
 #!/bin/bash
 # init with two administrators for a first node that the Helm chart installed,
 # interrupted before and after it signs Genesis.  The API server is real.
-# Then both run issuer approve for a second node.
+# Then both run issuer approve for a second node.  Last, two people run init at once.
 # shellcheck disable=SC2119 # these functions take no argument
 set -u
 # shellcheck source=tests/lib.sh
@@ -72,4 +72,32 @@ must "he signs the first request" q sign first.pem --yes --identity bob
 must "which is submitted" q submit first.pem
 check "the node still has the keys that it names" wait_for 60 node_voter west
 check "and deletes its Secret" wait_for 40 fails_with NotFound in_west get secret quorate-identity
+
+# ---- A second run replaces the Secret before the node has read the first one's answer ----
+
+founds() { q init --kube-context south --admin "$T/$1" --settle 0 --passphrase-file "$T/passphrase" --cheap-sealing; } # person
+has_answer() { k south GET /api/v1/namespaces/quorate-system/secrets/quorate-identity | holds ".data | has(\"answer\") == $1"; } # true|false
+mkdir held
+cat >held/kubectl <<END
+#!/bin/sh
+while [ -e "$T/carol/founding.json" ] && [ -e "$T/hold" ]; do sleep 0.05; done
+exec "$(command -v kubectl)" "\$@"
+END
+chmod +x held/kubectl
+touch hold
+must "south has the chart" chart_install south "$NET.103" --set "address=$NET.103"
+PATH=$T/held:$PATH founds carol >carol.said 2>&1 &
+carol=$!
+must "carol signs Genesis" wait_for 60 test -e carol/founding.json
+pod_kill south quorated STOP
+rm hold
+must "and hands it over" wait_for 30 has_answer true
+founds dave >dave.said 2>&1 &
+dave=$!
+must "dave replaces it" wait_for 30 has_answer false
+pod_kill south quorated CONT
+check "his run succeeds" wait $dave
+check "and the node has his root" wait_for 20 q status --identity dave
+check "her run fails" exits 1 wait $carol
+check "and says why" grep 'runs under another root' carol.said
 finish

@@ -68,9 +68,9 @@ enum code init_chart_hand_over(
 	CLEANUP(buf_free) struct buf answer = {0};
 	enum code rc = datadir_get(admin, DATADIR_FOUNDING, &answer, e);
 
-	if (rc == E_OK)
-		rc = kube_node_is_ready(k)
-			 ? check_root(k, buf_span(&answer), e)
-			 : kube_node_answer(k, buf_span(&answer), e);
+	/* The node deletes the Secret after a colleague's answer too. */
+	if (rc == E_OK &&
+	    (rc = kube_node_answer(k, buf_span(&answer), e)) == E_OK)
+		rc = check_root(k, buf_span(&answer), e);
 	return rc == E_OK ? datadir_drop(admin, DATADIR_FOUNDING, e) : rc;
 }
