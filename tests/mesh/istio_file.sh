@@ -45,6 +45,9 @@ must "a third cluster starts" cluster_new south
 expect 0 "one more line adds a witness node" 'matches quorate.yaml now' installing typed 'witness: yes'
 check "whose cluster is not registered" prints_no south q cluster list
 check "which votes" node_voter south
+must "west is blocked" q revoke --cluster west --block-only
+expect 0 "a run says so, and keeps its status" '^Kept: cluster west is blocked' apply
+must "the block is lifted" q revoke --cluster west --lift
 must "a value is set with Helm" helm upgrade quorate "$T/reader/rendered/chart" --kube-context west --namespace quorate-system \
 	--reuse-values --set maxUnavailable=0
 expect 0 "a run keeps its status, but does not say that all matches" '^corp.example has what quorate.yaml states, and keeps' apply

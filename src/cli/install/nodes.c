@@ -1,6 +1,7 @@
 /* nodes.c -- Waits until every node of the file votes and is ready. */
 #include <string.h>
 
+#include "cli/domain/distrust.h"
 #include "cli/install/install.h"
 #include "cli/kube/pod_watch.h"
 #include "cli/term/wait.h"
@@ -81,6 +82,22 @@ static void tell(struct install *in, const struct site *s, enum progress p)
 	in->halted = true;
 }
 
+/* Its node votes and is ready all the same, and doctor finds nothing. */
+static enum code tell_blocked(
+    struct install *in, const struct site *s, struct err *e)
+{
+	enum distrust is;
+	enum code rc = distrust_find(in->s, s->n->name, &is, e);
+
+	if (rc != E_OK || is != DISTRUST_BLOCKED)
+		return rc;
+	install_say(in, STEP_KEPT,
+	    "cluster %s is blocked, so its pods get no certificates",
+	    s->n->name);
+	install_next(in, "quorate blocked");
+	return E_OK;
+}
+
 static bool has_restarted(const struct install *in)
 {
 	for (size_t i = 0; i < in->sites_n; i++)
@@ -123,5 +140,8 @@ enum code step_votes(struct install *in, struct err *e)
 	}
 	for (size_t i = 0; rc == E_OK && i < in->sites_n; i++)
 		tell(in, &in->sites[i], each[i]);
+	INSTALL_EACH_SITE(in, s)
+		if (rc == E_OK && !in->halted)
+			rc = tell_blocked(in, s, e);
 	return rc;
 }
