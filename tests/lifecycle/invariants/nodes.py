@@ -14,7 +14,7 @@ NO_QUORUM = re.compile(
 )
 
 
-def expected_alarms(model):
+def expected_alarms(model, node):
     """Patterns of the alarms that the manual announces for the present state."""
     if model.rotation_due():
         yield r"root's rotation"
@@ -28,6 +28,8 @@ def expected_alarms(model):
         yield r"whoever runs the witness node"
     if model.suspension:
         yield r"suspended"
+    if model.is_suspended(node):
+        yield r"no current copy of the issuer keys"
     if model.independent:
         yield r"unacknowledged action"
 
@@ -98,7 +100,7 @@ def at_rest(w):
         for why in missing_alarms(model, node, str(status["alarms"])):
             yield Violation("L6", f"{node.name} has no alarm although {why}", why)
         for alarm in status["alarms"] if model.whole() else ():
-            if not any(re.search(pattern, alarm) for pattern in expected_alarms(model)):
+            if not any(re.search(pattern, alarm) for pattern in expected_alarms(model, node)):
                 yield Violation("L6", f"{node.name} has the alarm: {alarm}", alarm[:24])
         if model.whole() and is_unexplained(status):
             yield Violation("L6", f"{node.name} says: {status['health']['summary']}", "verdict")
