@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/network.h"
 #include "base/text.h"
 #include "ca/apply/descent.h"
 #include "ca/apply/subject.h"
@@ -18,10 +19,19 @@ static bool is_valid(
 	       ca_revoked_get(ca, i->issuer, i->serial, &revoked, NULL) != E_OK;
 }
 
+static struct span name_of(const struct ca_issue *i, char address[48])
+{
+	if (i->uri.len > 0)
+		return i->uri;
+	return i->dns_n == 0 && i->ip_n > 0
+		   ? span_str(octets_text(i->ip[0], address))
+		   : subject_first_name(i);
+}
+
 static bool add(json_t *all, const struct ca_issue *i, const struct descent *d)
 {
 	char key_id[2 * CA_KEY_ID_LEN * (1 + DESCENT_MAX) + 1];
-	char uri[CA_URI_MAX + 1];
+	char uri[CA_URI_MAX + 1], address[48];
 	json_t *of, *count, *workloads;
 
 	hex_encode(key_id, i->issuer, CA_KEY_ID_LEN);
@@ -34,8 +44,7 @@ static bool add(json_t *all, const struct ca_issue *i, const struct descent *d)
 	count = json_object_get(of, "certificates");
 	workloads = json_object_get(of, "workloads");
 	if (json_object_size(workloads) < CERTIFIED_NAMED_MAX &&
-	    span_copy(uri, sizeof(uri),
-		i->uri.len > 0 ? i->uri : subject_first_name(i)))
+	    span_copy(uri, sizeof(uri), name_of(i, address)))
 		json_set(workloads, uri, json_true());
 	return json_integer_set(count, json_integer_value(count) + 1) == 0 &&
 	       !json_failed(workloads);
