@@ -55,7 +55,8 @@ class Preview:
         m = w.model
         self.w, self.statements, self.first_output = w, [], len(w.outputs)
         live = m.live()
-        self.working = set(live) - refused_somewhere(w, live)
+        self.before = set(live)
+        self.working = self.before - refused_somewhere(w, live)
         self.concerned = [c for c in m.certificates if c.leaf.not_after > m.now() and concerns(c)]
         # Those that a preview must get right: each node can know them, and nothing else ends them.
         self.plain = {
@@ -107,8 +108,15 @@ class Preview:
         stopped = refused_somewhere(self.w, [c for c in m.live() if c in self.working])
         # A certificate whose node is away is refused only once that node signs a CRL.
         unharmed = {c for c in self.plain - stopped if m.can_publish(c) and not c.cut_off}
+        unharmed = {c for c in unharmed if ("L2", c) not in self.w.excused}
         allowed = set(self.concerned) - unharmed - self.revoked
         return stopped & self.plain & set(self.concerned), allowed
+
+    def spared_pods(self, stopped):
+        """Those that are left with a certificate, and those whose newest was refused before."""
+        newest = {NAMES["pod"](c): c for c in self.w.model.certificates if c in self.before}
+        already = {pod for pod, c in newest.items() if c not in self.working}
+        return set(map(NAMES["pod"], self.working - stopped)) | already
 
     def differences(self, s):
         must, may = self.outcome()
@@ -118,8 +126,7 @@ class Preview:
             yield f"counts too many certificates: {s.count}, and at most {len(may)} stop working"
         for kind, said in s.named.items():
             name = NAMES[kind]
-            # A pod needs a restart only if it is left without a certificate.
-            spared = set(map(name, self.working - must)) if kind == "pod" else set()
+            spared = self.spared_pods(must) if kind == "pod" else set()
             if not s.partial and (left_out := set(map(name, must)) - spared - said - {None}):
                 yield f"leaves out a {kind} that stops working: {sorted(left_out)}"
             extra = said - set(map(name, may))

@@ -23,6 +23,9 @@ def compare(c, record, source):
     elif revoked and "by" in revoked and revoked.get("logged", True):
         # Of a revocation whose journal was lost, the log has only the CRL entry.
         signers = [sorted(r.by) for r in possible] + [[] for r in c.perhaps_by if not r.logged]
+        # A revocation by serial also lists other renewals of that identity's revoked certificates.
+        # If one was spared because its own issuer is revoked, no command names it.
+        signers += [[]] * bool(record.get("issuer_revoked") and record.get("parent"))
         if sorted(revoked["by"] or []) not in signers:
             yield Violation("L8", f"{source} says that {revoked['by']} revoked {c.name}", c)
 

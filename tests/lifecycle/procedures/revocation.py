@@ -10,7 +10,9 @@ from ..model import HOUR, TRUST_DOMAIN, WORKLOADS, Lift, Revocation
 from ..violation import Violation
 from . import issuance
 
-NOT_YET = re.compile(r"journal|not yet|no CRL|no more CRLs|cannot|not publish|does not answer")
+NOT_YET = re.compile(
+    r"journal|not yet|no CRL|no more CRLs|cannot|not publish|does not answer|may still accept"
+)
 MOST_BLOCKS = 2  # so that most workloads still get certificates
 
 
