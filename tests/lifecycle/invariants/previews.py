@@ -49,6 +49,12 @@ def unknown_records(w):
     return len(found - known)
 
 
+def with_machines(pods, candidates):
+    """The renewal of a certificate from level 6 names no machine, so its row stands for any."""
+    each = ({x for x in candidates if not p[2] and x[:2] == p[:2]} or {p} for p in pods)
+    return set().union(*each)
+
+
 class Preview:
     def __init__(self, w, concerns):
         """`concerns` tells which certificates the change may stop.  L1 is about the others."""
@@ -126,6 +132,8 @@ class Preview:
             yield f"counts too many certificates: {s.count}, and at most {len(may)} stop working"
         for kind, said in s.named.items():
             name = NAMES[kind]
+            if kind == "pod":
+                said = with_machines(said, set(map(name, may)) - {None})
             spared = self.spared_pods(must) if kind == "pod" else set()
             if not s.partial and (left_out := set(map(name, must)) - spared - said - {None}):
                 yield f"leaves out a {kind} that stops working: {sorted(left_out)}"
