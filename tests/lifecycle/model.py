@@ -309,7 +309,12 @@ class Model:
         for r in lift.ends:
             r.lifts.remove(lift)
             r.blocks = None if r.lifts else r.target
-            for c in self.certificates if r in self.revocations else ():
+        self.doubt(lift, self.certificates)
+
+    def doubt(self, lift, certificates):
+        """Its blocks may cover those of them that were issued after it."""
+        for r in (r for r in lift.ends if r in self.revocations):
+            for c in certificates:
                 if c.time > lift.time and c.workload and r.target(c.workload):
                     c.perhaps_by.append(r)
 

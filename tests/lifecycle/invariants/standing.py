@@ -23,8 +23,10 @@ def stay_refused(w):
                 crl = "a void CRL" if had == "void" else "a CRL entry"
                 w.record(Violation("S1", f"{c.name} passes again at {node.name}, after {crl}", c))
             elif had != "listed" and (how := by_crl(said)):
-                # A void CRL that outlasts its lift is about to go.
-                if how == "listed" or w.model.voids(c, node):
+                # L1 would take a wrong entry that is remembered here for a right one.  A void CRL
+                # that outlasts its lift is about to go.
+                may_be_listed = w.model.refused(c, node) is not False
+                if may_be_listed if how == "listed" else w.model.voids(c, node):
                     c.refused_by[node] = how
 
 

@@ -30,6 +30,8 @@ def restart_with(w, node, behind_s):
 def restart_behind(w, node, span, meanwhile, lift):
     m, n = w.model, w.model.node(node)
     issuance.pods_start(w, n)
+    for journaled in (x for x in m.lifts if not x.logged and n in x.held_by):
+        m.doubt(journaled, [c for c in m.certificates if c.node is n and not c.logged])
     restart_with(w, n, weather.seconds(span))
     earlier = revocation.standing(m)
     revocation.react(w, meanwhile, n)
