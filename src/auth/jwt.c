@@ -101,7 +101,7 @@ static enum code read_header(struct jwt *j, struct span part, struct err *e)
 
 enum code jwt_parse(struct span token, struct jwt *out, struct err *e)
 {
-	const uint8_t *end = token.p + token.len, *dot1, *dot2;
+	const uint8_t *end, *dot1, *dot2;
 	enum code rc;
 
 	*out = (struct jwt){0};
@@ -110,6 +110,7 @@ enum code jwt_parse(struct span token, struct jwt *out, struct err *e)
 	if (token.len > JWT_MAX)
 		return err_set(
 		    e, E_UNAUTH, "the token is longer than %d bytes", JWT_MAX);
+	end = token.p + token.len;
 	dot1 = memchr(token.p, '.', token.len);
 	dot2 = dot1 == NULL ? NULL
 			    : memchr(dot1 + 1, '.', (size_t)(end - dot1 - 1));
