@@ -68,7 +68,8 @@ static enum code check_row(const struct ca_view *v,
 	struct ca_entry *en;
 	enum code rc = json_entry_read(row, &t, &raw, e);
 
-	if (rc != E_OK || t.time_ms + ORDER_LIFE_MS <= request->expires_ms)
+	/* The log's time can stand still, so the same date may be later. */
+	if (rc != E_OK || t.time_ms + ORDER_LIFE_MS < request->expires_ms)
 		return rc;
 	if ((en = malloc(sizeof(*en))) == NULL)
 		return err_nomem(e);

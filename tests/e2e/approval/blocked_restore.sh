@@ -21,13 +21,23 @@ must "every node can be restored" wait_for 20 all_restorable east
 must "west is lost" node_kill west
 must "and is missed" wait_for 15 is_silent east west
 
+restore=(member restore west --data spare --seal-key west.seal)
+clock_step 15
+must "an entry is logged while all clocks are a little ahead" wait_for 40 approved revoke --namespace other --block
+clock_step 0
+must "a request is written while the log's time stands still" wait_for 10 asks tied.pem "${restore[@]}"
+must "and the cluster is blocked" approved revoke --cluster west --block
+expect 1 "a block of the same date voids it" 'which was blocked after' as_bob sign tied.pem --yes
+clock_step 15
+must "the block is lifted" wait_for 40 approved revoke --cluster west --lift
+
 must "east leads" q member transfer east
 must "south stops" node_stop south
 clock_step 300 ahead.clock
 SKEW_FILE=$T/ahead.clock node_start south
 must "and follows with a clock that is ahead" wait_for 20 follows south
 
-restore=(member restore west --data spare --seal-key west.seal --server "${ADDR[south]},${ADDR[east]}")
+restore+=(--server "${ADDR[south]},${ADDR[east]}")
 must "a requester whose clock is ahead too asks that node first" asks_ahead early.pem "${restore[@]}"
 expect 0 "that request could be signed" 'Dry run. To sign' as_bob sign early.pem
 must "the cluster is blocked" approved revoke --cluster west --block
