@@ -174,9 +174,14 @@ static enum code find_pinned(
 {
 	static const char end[] = "-----END CERTIFICATE-----";
 	uint8_t sum[SHA256_LEN];
-	enum code rc;
+	enum code rc = pki_pem_first(pem, "CERTIFICATE", der, e);
 
-	while ((rc = pki_pem_first(pem, "CERTIFICATE", der, e)) == E_OK) {
+	if (rc == E_NOTFOUND)
+		return err_set(e, E_UNAVAILABLE,
+		    "the request for its root was answered without a "
+		    "certificate: this is no node, or the connection is "
+		    "intercepted");
+	for (; rc == E_OK; rc = pki_pem_first(pem, "CERTIFICATE", der, e)) {
 		const uint8_t *stop =
 		    memmem(pem.p, pem.len, end, sizeof(end) - 1);
 
@@ -321,8 +326,8 @@ static enum code try_each(
 	if (v == TRY_NEXT && unknown.text[0] != '\0')
 		rc = err_set(e, E_DENIED, "%s", unknown.text);
 	else if (v == TRY_NEXT && refused == c->servers_n)
-		rc = err_set_kind(e, E_EXHAUSTED, rationed, "%.*s", (int)all.len,
-		    all.len > 0 ? (const char *)all.p : "");
+		rc = err_set_kind(e, E_EXHAUSTED, rationed, "%.*s",
+		    (int)all.len, all.len > 0 ? (const char *)all.p : "");
 	else if (v == TRY_NEXT)
 		rc = err_set_kind(e, E_UNAVAILABLE, ERR_NO_SERVER | rationed,
 		    "no server could answer: %.*s", (int)all.len,

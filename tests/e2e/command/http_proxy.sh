@@ -82,6 +82,8 @@ silent no response to CONNECT
 stalling TLS handshake
 intercepting TLS handshake with $hidden .*certificate
 EOF
+check "a proxy's own page is not taken for another trust domain's root" \
+	fails_with 'its root was answered without a certificate' via intercepting pinned_request $hidden
 
 warnings() { # mode
 	via "$1" q status 2>&1 >/dev/null | tee -a "$T/log/errors" | grep -c '^Warning: .*HTTPS_PROXY cannot be used'
