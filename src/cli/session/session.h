@@ -43,6 +43,7 @@ struct session {
 	bool following;          /* session_follow runs */
 	bool learned; /* it has saved trust entries that the folder lacked */
 	bool unkept;  /* the folder stays as it is: there may be two logs */
+	bool unsaved; /* it has warned that trust.json cannot be saved */
 	bool urgent;  /* a revocation: it goes on if nothing can be kept */
 	json_t *kept; /* what trust.json holds; NULL: nothing */
 	const char *shown_by; /* the server that showed the newest of it */

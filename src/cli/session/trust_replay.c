@@ -94,7 +94,8 @@ static enum code unfollow(struct session *s, struct err *e)
 	if (kept == NULL)
 		return err_nomem(e);
 	rc = ca_replay_open(&s->trust, pki_ca_crypto(), e);
-	return rc == E_OK && json_array_size(entries) > 0 ? take_kept(s, e) : rc;
+	return rc == E_OK && json_array_size(entries) > 0 ? take_kept(s, e)
+							  : rc;
 }
 
 static enum code load(struct session *s, struct err *e)
@@ -205,8 +206,8 @@ static enum code save(
 				  : datadir_put(s->dir, SESSION_TRUST,
 					span_str(text), 0644, e);
 	}
-	s->learned |= rc == E_OK && json_array_size(entries) >
-					entries_answer_read(s->kept).n;
+	s->learned |= rc == E_OK &&
+		      json_array_size(entries) > entries_answer_read(s->kept).n;
 	free(text);
 	json_decref(s->kept);
 	s->kept = all;
@@ -299,8 +300,8 @@ static bool has_root(const struct session *s, const struct ca_view *v)
 {
 	CLEANUP(buf_free) struct buf der = {0};
 
-	return pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &der,
-		   NULL) == E_OK &&
+	return pki_pem_first(
+		   buf_span(&s->root_pem), "CERTIFICATE", &der, NULL) == E_OK &&
 	       span_eq(buf_span(&der), v->root_cert);
 }
 
@@ -336,14 +337,18 @@ static enum code keep(
 {
 	enum code rc = save(s, v, head, e);
 
-	/* A new root must not go unrecorded where its key is kept. */
-	if (rc != E_OK && (s->urgent || access(s->dir, W_OK) != 0 ||
-			      (rc == E_EXHAUSTED && has_root(s, v)))) {
-		(void)fprintf(s->err,
-		    "quorate: warning: " SESSION_TRUST
-		    " cannot be saved in the operator directory, which is full "
-		    "or read-only.\n");
+	if (rc != E_OK && (s->urgent || access(s->dir, W_OK) != 0))
 		s->unkept = true;
+	/* On a full disk every read tries again, because this command may yet
+	 * activate a new root, and that must not go unrecorded. */
+	if (rc != E_OK &&
+	    (s->unkept || (rc == E_EXHAUSTED && has_root(s, v)))) {
+		if (!s->unsaved)
+			(void)fprintf(s->err,
+			    "quorate: warning: " SESSION_TRUST
+			    " cannot be saved in the operator directory, which "
+			    "is full or read-only.\n");
+		s->unsaved = true;
 		return E_OK;
 	}
 	if (rc == E_OK && s->key != NULL)

@@ -16,11 +16,13 @@ rotate=(root rotate --force --passphrase-file "$T/passphrase" --step)
 must "a trust domain" domain_new east
 # trust.json must outgrow the room that the small files of a step need.
 for minutes in {20..59}; do q policy set --ttl-default "${minutes}m" >/dev/null; done
+must "a colleague" q operator add bob --new "$T/bob"
 must "step 1" q "${rotate[@]}" 1
 mkdir disk
 must "the directory has a disk of its own" mount -t tmpfs -o size=512k full disk
 trap 'umount -lq "$T/disk"; world_end' EXIT
 cp -a admin disk
+must "the colleague makes a change that the directory lacks" q policy set --ttl-default 61m --identity "$T/bob"
 export QUORATE_IDENTITY=$T/disk/admin
 cat /dev/zero >disk/filler 2>/dev/null
 truncate -s -20K disk/filler
