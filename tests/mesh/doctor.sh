@@ -147,6 +147,14 @@ check "JSON lists them all" file_holds "$T/report" '(.components | length) == 50
 q doctor --kube-context east | sed '/^$/,$d' >"$T/table" # without the advice on deny rules
 check "the table has a few short lines" awk 'length > 80 { bad = 1 } END { exit bad || NR < 2 || NR > 10 }' "$T/table"
 
+# ---- A pod whose certificate was revoked before its issuer, as in a stolen cluster ----
+
+kube shop create token default --audience istio-ca --bound-object-kind Pod --bound-object-name till-0 >"$T/tokens/till"
+must "the pod gets a certificate" wait_for 20 request "$T/till" "$T/tokens/till" --server "$(at east)"
+must "which is revoked" q revoke "$(serial_of "$T/till/chain.pem")"
+must "and then its issuer" q issuer revoke east --force --passphrase-file "$T/passphrase"
+check "the pod is found" finds revoked-issuer 'Proxies refuse 1 pod of .*till'
+
 # ---- Without the CA ----
 
 must "the node stops" node_stop east

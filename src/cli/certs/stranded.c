@@ -20,6 +20,7 @@ struct reading {
 	bool of_removed;     /* it looks for those of removed nodes instead */
 	stranded_test *test; /* or for those that pass it */
 	const void *arg;
+	bool with_revoked;
 	char istiod[CA_URI_MAX]; /* with a test: its account, or "" */
 	json_t *refusals;
 	struct cut_off *pods;
@@ -140,6 +141,7 @@ static enum code note(
 		? is_bad_issuer(q, node_status_crl(q->status, row->issuer))
 		: refused_until_renewed(q->refusals, &cert);
 
+	cert.revoked &= !(bad && q->with_revoked);
 	if (bad && q->test != NULL && !note_holder(q, row, cert.pod))
 		return err_nomem(e);
 	return cut_off_note(q->pods, &cert,
@@ -331,11 +333,10 @@ static enum code check_enough(
 			  : E_OK;
 }
 
-static enum code find(struct session *s, const struct node_status *status,
-    bool of_removed, json_t **out, struct err *e)
+static enum code find(
+    struct session *s, struct reading wanted, json_t **out, struct err *e)
 {
-	CLEANUP(reading_free)
-	struct reading q = {.status = status, .of_removed = of_removed};
+	CLEANUP(reading_free) struct reading q = wanted;
 	enum code rc = list(s, &q, out, e);
 
 	return rc == E_OK ? check_enough(&q, *out, e) : rc;
@@ -344,7 +345,14 @@ static enum code find(struct session *s, const struct node_status *status,
 enum code stranded_find(struct session *s, const struct node_status *status,
     json_t **out, struct err *e)
 {
-	return find(s, status, false, out, e);
+	return find(s, (struct reading){.status = status}, out, e);
+}
+
+enum code stranded_find_with_revoked(struct session *s,
+    const struct node_status *status, json_t **out, struct err *e)
+{
+	return find(s, (struct reading){.status = status, .with_revoked = true},
+	    out, e);
 }
 
 enum code stranded_cut_off(struct session *s, const struct node_status *status,
@@ -392,7 +400,9 @@ json_t *stranded_unrevocable(
 
 	for (i = 0; i < status->members_n; i++)
 		any |= status->members[i].last_expiry[0] != '\0';
-	if (any && find(s, status, true, &all, &(struct err){0}) != E_OK) {
+	if (any &&
+	    find(s, (struct reading){.status = status, .of_removed = true},
+		&all, &(struct err){0}) != E_OK) {
 		json_decref(pods);
 		return json_null();
 	}

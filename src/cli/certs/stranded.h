@@ -27,6 +27,10 @@ struct stranded_pod stranded_pod_at(const json_t *rows, size_t i);
  * Errors: E_EXHAUSTED if it found none, but could not read all. */
 enum code stranded_find(struct session *s, const struct node_status *status,
     json_t **out, struct err *e) MUST_CHECK;
+/* Also those whose certificate is revoked itself, for a caller that knows which
+ * pods run.  In the log, a thief's certificates look like theirs. */
+enum code stranded_find_with_revoked(struct session *s,
+    const struct node_status *status, json_t **out, struct err *e) MUST_CHECK;
 
 /* The same as the member `cut_off` of a status, which is the caller's. */
 enum stranded_count {

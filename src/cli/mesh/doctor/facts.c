@@ -56,7 +56,7 @@ static void read_refused(struct facts *f, struct session *s)
 		f->held_rules = json_incref(status_held_rules(f->status->json));
 	if (!f->status->quorum.yes)
 		return;
-	if (stranded_find(s, f->status, &stranded, &e) != E_OK)
+	if (stranded_find_with_revoked(s, f->status, &stranded, &e) != E_OK)
 		mesh_unseen(
 		    &f->mesh, "the certificates of revoked issuers", &e);
 	f->stranded = json_incref(stranded);
