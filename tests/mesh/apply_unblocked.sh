@@ -35,5 +35,5 @@ expect 6 "another administrator cannot check the seal key" 'the administrator wh
 QUORATE_IDENTITY=$T/dave expect 6 "nor can another operator" 'the administrator who wrote the approval request must run' run --prune --readmit west
 expect 1 "nor can submit" 'seal key must be checked first. Have alice run: quorate apply -f quorate.yaml --prune --readmit west$' q submit approval.pem
 same "so the node has no vote yet" '1 east' "$(voters)"
-expect 6 "the requester's run ends with the restarts" 'Cluster west is back. Restart its pods' run --prune --readmit west
+expect 6 "the requester's run ends with the restarts" 'Cluster west is back.*remote secret.*Then restart its pods' run --prune --readmit west
 finish

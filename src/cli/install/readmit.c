@@ -221,7 +221,10 @@ enum code readmit_tell_back(struct install *in, struct err *e)
 
 	if (rc == E_OK && is == DISTRUST_NONE)
 		(void)fprintf(in->a->err,
-		    "Cluster %s is back. Restart its pods that are in the "
+		    "Cluster %s is back. If you have deleted its remote "
+		    "secret, create that again with istioctl "
+		    "create-remote-secret. Then restart its pods that are in "
+		    "the "
 		    "mesh, because proxies refuse their certificates from "
 		    "before its return.\n",
 		    in->readmit);

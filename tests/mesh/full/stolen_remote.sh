@@ -34,6 +34,7 @@ restart_listed() {
 	wait_for 90 none_terminates
 }
 restart_remote() {
+	shows 'create that again with istioctl create-remote-secret' && typed create-remote-secret || return
 	kubectl --context remote --namespace shop rollout restart deployment && istios remote rollout restart deployment &&
 		kubectl --context remote --namespace shop rollout status --timeout=180s deployment && istios remote rollout status --timeout=180s deployment
 }
@@ -74,7 +75,7 @@ follow() { # command line: and all that it leads to
 		! shows 'quorate snapshot save FILE' || wait_for 30 reader_runs "quorate snapshot save ../backup-$SECONDS" || return
 		! shows '^Wait until' || sleep_until "$(printed 's/^Wait until (.* UTC).*/\1/p')"
 		! shows '[Rr]estart (these pods|those that still run|the pods that are listed)' || restart_listed || return
-		! shows '^Cluster remote is back. Restart its pods' || restart_remote || return
+		! shows '^Cluster remote is back.*restart its pods' || restart_remote || return
 		read_next || return
 		[ -n "$NEXT" ] || return 0
 	done
@@ -125,6 +126,7 @@ must "the primary's node goes offline" wait_for 60 is_offline primary
 types carol "$(block_of "$ROOT/docs/runbooks/compromised-node.md" 'issuer suspend remote --yes' | xargs) --force"
 must "carol suspends the remote's issuers" eval 'shows "is in force" || session_fails'
 types carol "$(printed 's/.*run: (quorate revoke .*)/\1/p')"
+must "istiod stops reading the remote" istios primary delete secret istio-remote-secret-remote
 check "the primary refuses the thief" wait_for 180 not served loot
 
 must "the first step removes the node, and revokes its issuers" leaves 'blocked-cluster backup-key root'
