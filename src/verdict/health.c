@@ -650,7 +650,7 @@ static void judge_suspended(const struct verdict *v)
 	put(v, "text", "%s%s",
 	    f->suspended_published
 		? "Other clusters refuse their certificates, as clients and as "
-		  "servers."
+		  "servers. " HEALTH_CRL_DELAY
 		: "Some proxies may still accept their certificates.",
 	    offline);
 	advise_suspended(v);

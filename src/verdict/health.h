@@ -7,6 +7,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* Follows a claim that rests on published CRLs: no node sees a proxy load them.
+ */
+#define HEALTH_CRL_DELAY                                                       \
+	"A proxy that mounts the CRLs can lag by a minute or more."
+
 /* The member `health` of GET /v1/status (docs/reference/http-api.md), from the
  * other members.  The status may be of any release.
  * NULL: out of memory. */

@@ -20,6 +20,7 @@
 #include "cli/term/wait.h"
 #include "deny/deny_policy.h"
 #include "json/json.h"
+#include "verdict/health.h"
 #include "cli/answers/block_row.h"
 #include "cli/answers/status_merge.h"
 
@@ -181,6 +182,12 @@ static bool has_rule(const struct enforcement_row *row)
 	return rule_is(row, DENY_WRITTEN);
 }
 
+static bool has_only_crl(const struct enforcement_row *row)
+{
+	return !has_rule(row) &&
+	       (crl_is(row, CRL_PUBLISHED) || is_partial(row));
+}
+
 static bool awaits_rule(const struct enforcement_row *row)
 {
 	return rule_is(row, DENY_MISSING) || rule_is(row, DENY_IN_PRIMARY);
@@ -261,6 +268,8 @@ static void print_enforcement(
 		    f);
 	} else if (count_rows(s, lags) > 0) {
 		print_lagging(f, s);
+		(void)fputs(".\n", f);
+		return;
 	} else if (n > 0 && count_rows(s, refuses) == n) {
 		(void)fprintf(f,
 		    ", and every cluster%s refuses its new connections",
@@ -272,7 +281,9 @@ static void print_enforcement(
 			    ". Cluster %.*s has no node, and may accept it",
 			    SPAN_ARG(other->name));
 	}
-	(void)fputs(".\n", f);
+	(void)fputs(count_rows(s, has_only_crl) > 0 ? ". " HEALTH_CRL_DELAY "\n"
+						    : ".\n",
+	    f);
 }
 
 bool revoke_answer_is_bad(const struct session *s)

@@ -107,7 +107,7 @@ must "the primary's node is lost" node_kill primary
 must "the remote's goes offline" wait_for 20 is_offline remote
 must "the primary is suspended" approved issuer suspend primary --yes
 must "the block of its cluster is signed" asks_and_signs block.pem revoke --cluster primary --block
-expect 0 "which only that cluster does not enforce" 'blocked, and every other cluster refuses' q submit block.pem
+expect 0 "which only that cluster does not enforce" 'blocked, and every other cluster refuses.*mounts the CRLs can lag' q submit block.pem
 must "the remote's node stops" node_stop remote
 recovery=(recover --alone --data remote --yes)
 must "two administrators approve its recovery" asks_and_signs recovery.pem "${recovery[@]}"
