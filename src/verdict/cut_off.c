@@ -8,10 +8,6 @@
 #include "json/json.h"
 
 #define KEY_ROOM (CA_NAME_MAX + CA_URI_MAX + 2)
-#define POD_SUFFIX_LEN 6 /* with its dash */
-/* Of a pod-template-hash, which encodes the digits of a 32-bit number. */
-#define HASH_LETTERS "456789bcdf"
-#define HASH_LEN_MIN 6
 
 struct pod {
 	/* When it got its oldest certificate, its newest good one and its
@@ -179,50 +175,10 @@ static bool is_cut_off(const struct pod *pod)
 	return pod->good_ms < pod->bad_ms;
 }
 
-/* Kubernetes names a Deployment's pods DEPLOYMENT-HASH-SUFFIX.  Returns the
- * length of DEPLOYMENT, or 0 for any other name. */
-static size_t deployment_len(struct span pod)
-{
-	size_t end, at;
-
-	if (pod.len <= POD_SUFFIX_LEN || pod.p[pod.len - POD_SUFFIX_LEN] != '-')
-		return 0;
-	at = end = pod.len - POD_SUFFIX_LEN;
-	while (at > 0 && memchr(HASH_LETTERS, pod.p[at - 1],
-			     sizeof(HASH_LETTERS) - 1) != NULL)
-		at--;
-	return end - at >= HASH_LEN_MIN && at > 0 && pod.p[at - 1] == '-'
-		   ? at - 1
-		   : 0;
-}
-
-/* A rollout replaces one ReplicaSet with the next, so a Deployment counts with
- * the pods of its largest.  Without memory, every pod counts. */
-static bool adds_a_replica(json_t *counts, const char *pod)
-{
-	size_t len = deployment_len(span_str(pod));
-	char deployment[KEY_ROOM], set[KEY_ROOM];
-	json_int_t n;
-
-	/* The set's key keeps the dash, with which no Deployment ends. */
-	if (len == 0 ||
-	    !span_copy(deployment, sizeof(deployment), span_of(pod, len)) ||
-	    !span_copy(set, sizeof(set),
-		span_of(pod, strlen(pod) - POD_SUFFIX_LEN + 1)))
-		return true;
-	n = json_integer_value(json_object_get(counts, set)) + 1;
-	if (json_object_set_new(counts, set, json_integer(n)) == 0 &&
-	    n <= json_integer_value(json_object_get(counts, deployment)))
-		return false;
-	(void)json_object_set_new(counts, deployment, json_integer(n));
-	return true;
-}
-
 /* The log does not say which pod a new one replaces, so all count as running
- * until there are as many new ones as replicas. */
+ * until there are as many new ones. */
 static bool are_replaced(const struct cut_off *c, json_t *pods)
 {
-	json_auto_t *counts = json_object();
 	size_t refused = 0, fresh = 0;
 	uint64_t last_ms = 0;
 	const char *holder;
@@ -230,8 +186,7 @@ static bool are_replaced(const struct cut_off *c, json_t *pods)
 
 	json_object_foreach(pods, holder, index)
 	{
-		refused += is_cut_off(pod_at(c, index)) &&
-			   adds_a_replica(counts, holder);
+		refused += is_cut_off(pod_at(c, index));
 		if (pod_at(c, index)->bad_ms > last_ms)
 			last_ms = pod_at(c, index)->bad_ms;
 	}

@@ -65,38 +65,6 @@ TEST(only_a_new_pod_can_have_replaced_one_that_is_cut_off)
 	assert_int_equal(count(replaced, "probably_replaced"), 1);
 }
 
-TEST(a_deployment_needs_as_many_new_pods_as_its_largest_replica_set_had)
-{
-	struct mesh_cert certs[] = {cert_of("v1-554fff754-jczk4", "bad", 1),
-	    cert_of("v1-db5c64c8b-6m8mc", "bad", 2),
-	    cert_of("v1-db5c64c8b-n76j9", "bad", 3),
-	    cert_of("v1-5ff77978-bnffn", "bad", 4),
-	    cert_of("v2-5ff77978-lbt6h", "bad", 5),
-	    cert_of("v1-cdf98d558-bn5pp", "good", 6),
-	    cert_of("v1-cdf98d558-s8vlw", "good", 7),
-	    cert_of("v2-cdf98d558-bkrzn", "good", 8)};
-	json_auto_t *short_of_one = found_in(certs, 7, 9);
-	json_auto_t *replaced = found_in(certs, 8, 9);
-
-	assert_int_equal(count(short_of_one, "pods"), 5);
-	assert_int_equal(count(replaced, "pods"), 0);
-}
-
-TEST(each_pod_of_another_controller_needs_a_new_one)
-{
-	static const char *const pairs[][2] = {{"db-a-0", "db-b-0"},
-	    {"log-east-jczk4", "log-west-6m8mc"}, {"", "-"},
-	    {"a-554fff754-0", "a-db5c64c8b-0"}};
-
-	for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++) {
-		struct mesh_cert certs[] = {cert_of(pairs[i][0], "bad", 1),
-		    cert_of(pairs[i][1], "bad", 2), cert_of("new", "good", 3)};
-		json_auto_t *found = found_in(certs, 3, 9);
-
-		assert_int_equal(count(found, "pods"), 2);
-	}
-}
-
 TEST(a_short_list_counts_the_rest_and_has_every_cluster)
 {
 	struct mesh_cert certs[] = {cert_of("a", "bad", 1),
