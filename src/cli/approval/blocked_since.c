@@ -25,36 +25,36 @@ static bool admits(const struct ca_envelope *env, const struct span *cluster)
 }
 
 static enum code check_cluster(const struct ca_envelope *request,
-    struct span cluster, const char *event, struct err *e)
+    struct span cluster, const char *event, const char *when, struct err *e)
 {
 	if (!admits(request, &cluster))
 		return E_OK;
 	return err_set(e, E_CONFLICT,
-	    "the approval request %s in cluster %.*s, %s after the request was "
-	    "written; if you still trust that cluster, run the original "
+	    "the approval request %s in cluster %.*s, %s %s; if you still "
+	    "trust that cluster, run the original "
 	    "command again",
 	    request->commands->kind == CA_ADMIN_DELEGATE ? "certifies a key"
 							 : "admits a node",
-	    SPAN_ARG(cluster), event);
+	    SPAN_ARG(cluster), event, when);
 }
 
 static enum code check_command(const struct ca_view *v,
     const struct ca_envelope *request, const struct ca_admin *later,
-    struct err *e)
+    const char *when, struct err *e)
 {
 	const struct ca_suspend *s = ca_suspension_in(later, 1);
 	enum code rc = E_OK;
 
 	if (later->kind == CA_ADMIN_REVOKE &&
 	    later->u.revoke.by == CA_REVOKE_CLUSTER)
-		return check_cluster(
-		    request, later->u.revoke.what, "which was blocked", e);
+		return check_cluster(request, later->u.revoke.what,
+		    "which was blocked", when, e);
 	for (size_t i = 0; rc == E_OK && s != NULL && i < s->n; i++) {
 		const struct ca_node *n = ca_view_node(v, s->nodes[i]);
 
 		if (n != NULL)
-			rc = check_cluster(
-			    request, n->cluster, "whose node was suspended", e);
+			rc = check_cluster(request, n->cluster,
+			    "whose node was suspended", when, e);
 	}
 	return rc;
 }
@@ -77,7 +77,12 @@ static enum code check_row(const struct ca_view *v,
 	for (size_t i = 0;
 	     rc == E_OK && en->kind == CA_ADMIN && i < en->u.admin.commands_n;
 	     i++)
-		rc = check_command(v, request, &en->u.admin.commands[i], e);
+		rc = check_command(v, request, &en->u.admin.commands[i],
+		    t.time_ms + ORDER_LIFE_MS == request->expires_ms
+			? "perhaps after the request was written, while the "
+			  "log's time stood still"
+			: "after the request was written",
+		    e);
 	free(en);
 	return rc;
 }
