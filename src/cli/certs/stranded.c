@@ -320,11 +320,12 @@ static enum code list(
 			  : rc;
 }
 
-/* Finding none among some of the certificates proves nothing. */
+/* Finding none among some of the certificates proves nothing, and nor does
+ * finding pods of which the caller may know that they are gone. */
 static enum code check_enough(
     const struct reading *q, const json_t *pods, struct err *e)
 {
-	for (size_t i = 0; i < json_array_size(pods); i++)
+	for (size_t i = 0; !q->with_revoked && i < json_array_size(pods); i++)
 		if (!stranded_pod_at(pods, i).replaced)
 			return E_OK;
 	return q->partial ? err_set(e, E_EXHAUSTED,

@@ -28,7 +28,9 @@ struct stranded_pod stranded_pod_at(const json_t *rows, size_t i);
 enum code stranded_find(struct session *s, const struct node_status *status,
     json_t **out, struct err *e) MUST_CHECK;
 /* Also those whose certificate is revoked itself, for a caller that knows which
- * pods run.  In the log, a thief's certificates look like theirs. */
+ * pods run.  In the log, a thief's certificates look like theirs.
+ * Errors: E_EXHAUSTED if it could not read all; *out has those that it found.
+ */
 enum code stranded_find_with_revoked(struct session *s,
     const struct node_status *status, json_t **out, struct err *e) MUST_CHECK;
 

@@ -18,7 +18,9 @@ static bool is_here(const struct exam *x, const json_t *stranded)
 static void check_workload(struct exam *x, const struct workload *workload)
 {
 	static const struct check revoked = {"revoked-issuer", SEVERITY_PROBLEM,
-	    ENFORCED_YES, false, "Restart the pods."};
+	    ENFORCED_YES, false,
+	    "Restart the pods, unless `quorate blocked` lists them or their "
+	    "cluster."};
 	const char *ns = workload->ns;
 	const char *name = workload->name;
 	const char *obstacle = mesh_restart_obstacle(workload);
