@@ -64,7 +64,7 @@ spec:
 E
 must "it runs" ours primary wait --for=condition=Ready --timeout=60s pod/fetch
 must "kubectl copies the file" ours primary cp "fetch:/backups/$(backups)" "$T/reader/backup.snapshot"
-check "the copy verifies" guide 'log verify' 's/[0-9-]+\.snapshot/backup.snapshot/'
+check "the copy verifies" manual how-to/back-up-and-restore 'log verify' 's/[0-9-]+\.snapshot/backup.snapshot/'
 
 # ---- The restore ----
 
