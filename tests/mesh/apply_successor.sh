@@ -13,6 +13,7 @@ expect 6 "and admitted" 'install Istio in east' run
 # ---- A node that was removed ----
 
 must "west shows that a node has run there" wait_for 30 west get endpointslice quorate-others-ipv4
+must "the log has west's signing keys" wait_for 30 west_keys_logged
 must "west's node is removed by hand" approved member remove west
 expect 6 "a run without --prune reports that" 'Node west was removed' run
 keep

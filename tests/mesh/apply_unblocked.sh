@@ -10,6 +10,7 @@ expect 6 "the nodes are installed" 'must sign approval.pem' run --root-key-dir "
 must "bob signs" bob_signs
 expect 6 "and admitted" 'install Istio in east' run
 
+must "the log has west's signing keys" wait_for 30 west_keys_logged
 must "west's node is suspended" approved issuer suspend west --force --yes
 must "and removed" approved member remove west
 must "its issuers are revoked" approved issuer revoke west --node 2 --passphrase-file "$T/passphrase"

@@ -48,3 +48,8 @@ END
 	must "alice makes a key" q operator setup alice -f quorate.yaml
 	for who in bob carol; do must "$who makes a key" q operator setup $who -f quorate.yaml --identity "$T/$who"; done
 }
+
+# Its node reports them a moment after its admission.
+west_keys_logged() {
+	q cluster list -o json | holds 'any(.[]; .name == "west" and (.keys | length) > 0)'
+}
