@@ -72,15 +72,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.answer(200)
         self.silent()
 
-    def intercepting(self):
+    def intercepting(self, page=b"Sign in"):
         self.answer(200)
         if self.command == "CONNECT":
             with TLS.wrap_socket(self.request, server_side=True) as client:
                 client.recv(65536)
-                client.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 7\r\n\r\nSign in")
+                client.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(page), page))
         else:
             self.read_body()
             self.wfile.write(b"<html>Sign in</html>")
+
+    def offering(self):
+        """An interceptor whose page offers its certificate."""
+        with open(PEM, "rb") as pem:
+            self.intercepting(b"Install this:\n" + pem.read())
 
     def read_body(self):
         with self.request.makefile("rb") as body:

@@ -43,7 +43,15 @@ expect 1 "the next run loses the cluster after Genesis" 'connection lost' \
 	env PATH="$T/flaky:$PATH" "${init[@]}" "${two[@]}"
 expect 1 "a repeat cannot ask for other administrators" '--administrator was not the same' \
 	"${init[@]}" "${two[@]}" --administrator "carol=$T/carol"
-expect 0 "the same command finishes" "$T/bob +.administrator bob" "${init[@]}" "${two[@]}"
+csr "$T/proxy" /CN=proxy IP:127.0.0.1 -x509 && cat "$T/proxy/"{csr,key}.pem >"$T/proxy/both.pem"
+"${TIED[@]}" "$ROOT/tests/e2e/http_proxy.py" 127.0.0.1 "$T/proxy/both.pem" offering >"$T/log/proxy" &
+must "a proxy offers its certificate on every page" wait_for 20 port_open 127.0.0.1 3100
+must "there is no other route to the node" iptables -A OUTPUT -d "$NET.101" -p tcp --dport 8444 -j REJECT
+proxied() { HTTPS_PROXY=127.0.0.1:3100 NO_PROXY=$1 "${init[@]}" "${two[@]}"; } # NO_PROXY
+api_server=$(kubectl config view --minify --context east -o 'jsonpath={..server}')
+expect 1 "its page is no proof that a colleague was first" 'or the connection to .* is intercepted.*NO_PROXY' proxied "${api_server#*//}"
+expect 0 "the advice finishes it" "$T/bob +.administrator bob" proxied "${api_server#*//},$NET.101"
+must "the route is back" iptables -F OUTPUT
 check "the node is ready" node_wait east
 expect 1 "a colleague who was interrupted is not told that the node is theirs" 'runs under another root' \
 	"${init[@]/$T\/admin/$T/colleague}"

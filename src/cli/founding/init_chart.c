@@ -26,7 +26,8 @@ enum code init_chart_ask(void *ctx, const uint8_t root_sha256[SHA256_LEN],
 }
 
 /* A colleague may have founded on that node meanwhile.  init needs no route to
- * the node, so only an answer under another root is an error. */
+ * the node, so only an answer under another root is an error.  Nothing
+ * authenticates that answer. */
 static enum code check_root(
     struct kube_node *k, struct span answer, struct err *e)
 {
@@ -55,10 +56,12 @@ static enum code check_root(
 	join_token_free(&t);
 	return other
 		   ? err_set(e, E_CONFLICT,
-			 "the node in context %s runs under another root, so "
-			 "someone else has founded the trust domain; ask them "
-			 "to add you as an operator",
-			 k->kubectl.context)
+			 "either the node in context %s runs under another "
+			 "root, or the connection to %s is intercepted; if a "
+			 "colleague has founded the trust domain, ask them to "
+			 "add you as an operator, and otherwise add that "
+			 "address to NO_PROXY and run this again",
+			 k->kubectl.context, host)
 		   : E_OK;
 }
 
