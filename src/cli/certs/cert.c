@@ -20,6 +20,7 @@
 #include "cli/term/output_csv.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
+#include "verdict/health.h"
 #include "verdict/refusals.h"
 
 static const struct column rows[] = {
@@ -360,7 +361,7 @@ static const char *standing_of(struct session *s, const struct cert_row *cert)
 		return "is no longer trusted, because its root was removed. It "
 		       "expires at";
 	if (node_status_suspension_of(status, cert->issuer) != NULL)
-		return "is refused by proxies, because its issuer is "
+		return "must be refused by proxies, because its issuer is "
 		       "suspended. It expires at";
 	return "is valid until";
 }
@@ -448,6 +449,8 @@ static enum code show_issued(
 		rc = print_one(a, o, e);
 		if (a->form == FORM_TABLE) {
 			enforcement_print(a->out, s);
+			if (enforcement_rests_on_crl(s))
+				(void)fputs(HEALTH_CRL_DELAY "\n", a->out);
 			tell_suspension(a->out, s, &cert);
 		}
 		return rc;

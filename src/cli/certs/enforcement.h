@@ -48,6 +48,8 @@ enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
 
 /* Does a row say that a node may have issued more than the CRLs list? */
 bool enforcement_is_partial(const struct session *s);
+/* Is there a cluster in which nothing but a CRL refuses it? */
+bool enforcement_rests_on_crl(const struct session *s);
 /* These two do nothing if no node has said. */
 void enforcement_add_json(json_t *o, const struct session *s);
 void enforcement_print(FILE *f, const struct session *s);

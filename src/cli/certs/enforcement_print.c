@@ -16,6 +16,19 @@ bool enforcement_is_partial(const struct session *s)
 	return false;
 }
 
+bool enforcement_rests_on_crl(const struct session *s)
+{
+	for (size_t i = 0; i < s->change->reach.enforcement_n; i++) {
+		const struct enforcement_row *row =
+		    &s->change->reach.enforcement[i];
+
+		if (!rule_is(row, DENY_WRITTEN) &&
+		    (crl_is(row, CRL_PUBLISHED) || crl_is(row, CRL_PARTIAL)))
+			return true;
+	}
+	return false;
+}
+
 /* ---- JSON ---- */
 
 static json_t *state_json(const char *state, const char *why)

@@ -182,12 +182,6 @@ static bool has_rule(const struct enforcement_row *row)
 	return rule_is(row, DENY_WRITTEN);
 }
 
-static bool has_only_crl(const struct enforcement_row *row)
-{
-	return !has_rule(row) &&
-	       (crl_is(row, CRL_PUBLISHED) || is_partial(row));
-}
-
 static bool awaits_rule(const struct enforcement_row *row)
 {
 	return rule_is(row, DENY_MISSING) || rule_is(row, DENY_IN_PRIMARY);
@@ -281,8 +275,8 @@ static void print_enforcement(
 			    ". Cluster %.*s has no node, and may accept it",
 			    SPAN_ARG(other->name));
 	}
-	(void)fputs(count_rows(s, has_only_crl) > 0 ? ". " HEALTH_CRL_DELAY "\n"
-						    : ".\n",
+	(void)fputs(
+	    enforcement_rests_on_crl(s) ? ". " HEALTH_CRL_DELAY "\n" : ".\n",
 	    f);
 }
 

@@ -17,6 +17,7 @@
 #include "json/json.h"
 #include "cli/answers/block_row.h"
 #include "cli/answers/cert_row.h"
+#include "verdict/health.h"
 
 #define WAIT_MS 10000
 
@@ -200,7 +201,7 @@ static void print_answer(FILE *f, const struct round *r)
 	else
 		(void)fprintf(f,
 		    ". Every other node has told its proxies to %s their "
-		    "certificates on new connections.\n",
+		    "certificates on new connections. " HEALTH_CRL_DELAY "\n",
 		    is_lift(r) ? "accept" : "refuse");
 }
 

@@ -70,6 +70,7 @@ for n in east west; do
 	check "$n is reported" shows "\($n\): journaled it, and has stopped issuing"
 	expect 1 "and has stopped" 'blocked|revoked' issue none $n shop cart
 done
+expect 0 "cert show does not promise that proxies have that CRL" 'mounts the CRLs can lag' q cert show "$(serial cart)" --server "$(at east)"
 check "a namespace is blocked at both nodes" run revoke --namespace lab --block --comment INC-1
 for n in east west; do
 	expect 1 "$n has stopped issuing for it" 'the namespace is blocked' issue none $n lab api

@@ -69,7 +69,7 @@ transcript_soon status-suspended-settled 0 status
 check "there is an alarm for monitoring" wait_for 20 eval '[ "$(metric east "alarms{alarm=\"suspended\"}")" = 1 ]'
 expect 0 "issuer list shows it" '^west .* suspended ' on_terminal issuer list
 check "and marks it in JSON" json_of '.issuers | all(.suspended == (.name == "west") and .state == "active")' issuer list
-expect 0 "cert show says that it is refused" 'refused by proxies, because its issuer is suspended' on_terminal cert show "$(serial till)"
+expect 0 "cert show says that it must be refused" 'must be refused by proxies, because its issuer is suspended' on_terminal cert show "$(serial till)"
 check "the audit trail has it" json_of 'any(.kind == "suspension" and .name == "2" and .by == ["oncall"])' audit
 expect 0 "and so has the report" '>suspended<' report_of during
 expect 0 "a repeat needs no --force" 'is in force' q issuer suspend west --yes

@@ -200,7 +200,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the issuers of a node are suspended"
           description: >-
-            Other clusters refuse all of that node's certificates. "quorate status" names it, and the pods to restart.
+            Proxies of other clusters refuse that node's certificates once they have loaded the new CRLs.
+            "quorate status" names the node, and the pods to restart.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/compromised-node.md#make-it-final
 
       - alert: QuorateTheftNotClosed
