@@ -47,11 +47,13 @@ csr "$T/proxy" /CN=proxy IP:127.0.0.1 -x509 && cat "$T/proxy/"{csr,key}.pem >"$T
 "${TIED[@]}" "$ROOT/tests/e2e/http_proxy.py" 127.0.0.1 "$T/proxy/both.pem" offering >"$T/log/proxy" &
 must "a proxy offers its certificate on every page" wait_for 20 port_open 127.0.0.1 3100
 must "there is no other route to the node" iptables -A OUTPUT -d "$NET.101" -p tcp --dport 8444 -j REJECT
-proxied() { HTTPS_PROXY=127.0.0.1:3100 NO_PROXY=$1 "${init[@]}" "${two[@]}"; } # NO_PROXY
 api_server=$(kubectl config view --minify --context east -o 'jsonpath={..server}')
-expect 1 "its page is no proof that a colleague was first" 'or the connection to .* is intercepted.*NO_PROXY' proxied "${api_server#*//}"
-expect 0 "the advice finishes it" "$T/bob +.administrator bob" proxied "${api_server#*//},$NET.101"
+expect 1 "its page is no proof that a colleague was first" 'or the connection to it is intercepted' \
+	env HTTPS_PROXY=127.0.0.1:3100 NO_PROXY="${api_server#*//}" "${init[@]}" "${two[@]}"
+cp -a "$T/colleague" "$T/unrouted"
+expect 0 "without a route, the root is not confirmed" 'has not confirmed that it runs under this root' "${init[@]/$T\/admin/$T/unrouted}"
 must "the route is back" iptables -F OUTPUT
+expect 0 "the same command finishes" "$T/bob +.administrator bob" "${init[@]}" "${two[@]}"
 check "the node is ready" node_wait east
 expect 1 "a colleague who was interrupted is not told that the node is theirs" 'runs under another root' \
 	"${init[@]/$T\/admin/$T/colleague}"
@@ -105,6 +107,7 @@ dave=$!
 must "dave replaces it" wait_for 30 has_answer false
 pod_kill south quorated CONT
 check "his run succeeds" wait $dave
+check "with the node's confirmation" no_match 'has not confirmed' dave.said
 check "and the node has his root" wait_for 20 q status --identity dave
 check "her run fails" exits 1 wait $carol
 check "and says why" grep 'runs under another root' carol.said

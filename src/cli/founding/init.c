@@ -288,7 +288,7 @@ static enum code create(struct cli_args *a, struct kube_node *k,
 	rc = datadir_init(p, &made, e);
 	if (rc == E_OK && p->ask != NULL) {
 		kube_node_warn_host(k, a->err);
-		rc = init_chart_hand_over(k, p->admin_dir, e);
+		rc = init_chart_hand_over(k, p->admin_dir, a->err, e);
 	}
 	if (rc == E_OK)
 		rc = datadir_drop(p->admin_dir, DATADIR_INIT_OPTIONS, e);
@@ -302,7 +302,7 @@ static enum code resume(struct cli_args *a, struct kube_node *k,
 	enum code rc = init_admins_recall(admins, a, p, e);
 
 	if (rc == E_OK)
-		rc = init_chart_hand_over(k, p->admin_dir, e);
+		rc = init_chart_hand_over(k, p->admin_dir, a->err, e);
 	if (rc == E_OK)
 		rc = datadir_drop(p->admin_dir, DATADIR_INIT_OPTIONS, e);
 	if (rc != E_OK)
