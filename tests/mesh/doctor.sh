@@ -154,6 +154,18 @@ must "the pod gets a certificate" wait_for 20 request "$T/till" "$T/tokens/till"
 must "which is revoked" q revoke "$(serial_of "$T/till/chain.pem")"
 must "and then its issuer" q issuer revoke east --force --passphrase-file "$T/passphrase"
 check "the pod is found" finds revoked-issuer 'Proxies refuse 1 pod of .*till'
+is_restarted() {
+	exits 5 doctor && file_holds "$T/report" '[.findings[] | select(.check == "revoked-issuer").commands[]] | any(test("rollout restart"))'
+}
+check "with the command that restarts it" is_restarted
+for scope in shop/default '--namespace shop' '--namespace shop --cluster east' '--cluster east'; do
+	read -ra target <<<"$scope"
+	must "$scope is blocked" q revoke "${target[@]}" --block --yes
+	check "the pod is still found" finds revoked-issuer 'Proxies refuse 1 pod of .*till'
+	check "but is not to be restarted" not is_restarted
+	must "that block is lifted" q revoke "${target[@]}" --lift
+done
+check "the command is back" is_restarted
 
 # ---- Without the CA ----
 

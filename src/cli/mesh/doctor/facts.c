@@ -50,7 +50,7 @@ static enum code fetch(
 static void read_refused(struct facts *f, struct session *s)
 {
 	struct err e = {0};
-	json_t *stranded = NULL;
+	json_t *stranded = NULL, *blocks = NULL;
 
 	if (others_merge(s, &f->status, &e) == E_OK)
 		f->held_rules = json_incref(status_held_rules(f->status->json));
@@ -59,7 +59,11 @@ static void read_refused(struct facts *f, struct session *s)
 	if (stranded_find_with_revoked(s, f->status, &stranded, &e) != E_OK)
 		mesh_unseen(
 		    &f->mesh, "the certificates of revoked issuers", &e);
+	if (json_array_size(stranded) > 0 &&
+	    session_get(s, "/v1/blocks", &blocks, &e) != E_OK)
+		mesh_unseen(&f->mesh, "the blocks", &e);
 	f->stranded = json_incref(stranded);
+	f->blocks = json_incref(blocks);
 	f->unrenewed = json_array();
 	/* `quorate status` says why this fails. */
 	(void)!unrenewed_add(s, f->status, f->unrenewed, &(bool){false}, &e);
@@ -188,6 +192,7 @@ void facts_free(struct facts *f)
 	buf_free(&f->roots);
 	buf_free(&f->crls);
 	json_decref(f->stranded);
+	json_decref(f->blocks);
 	json_decref(f->held_rules);
 	json_decref(f->unrenewed);
 	json_decref(f->domains);

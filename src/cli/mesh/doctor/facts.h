@@ -41,6 +41,7 @@ struct facts {
 	/* The session's; NULL: the CA could not be read. */
 	const struct node_status *status;
 	json_t *stranded;   /* as stranded_find() gives them */
+	json_t *blocks;     /* the answer of GET /v1/blocks */
 	json_t *unrenewed;  /* as unrenewed_add() does */
 	json_t *held_rules; /* as others_held_rules() does */
 	json_t *domains;    /* `federation` of the node's status */
