@@ -346,7 +346,7 @@ static enum code tell(struct cli_args *a, struct round *r, struct err *e)
 		    members_json(r), "pods", pods, "orders", r->sent->orders);
 	json_decref(nodes);
 	suspension_print_pods(a->out, r->s,
-	    "Restart these pods of healthy clusters, which proxies now refuse:",
+	    "Restart these pods of healthy clusters, which this cuts off too:",
 	    pods);
 	return E_OK;
 }
