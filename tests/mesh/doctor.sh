@@ -160,7 +160,9 @@ is_restarted() {
 check "with the command that restarts it" is_restarted
 for scope in shop/default '--namespace shop' '--namespace shop --cluster east' '--cluster east'; do
 	read -ra target <<<"$scope"
-	must "$scope is blocked" q revoke "${target[@]}" --block --yes
+	block=()
+	[[ $scope != --* ]] || block=(--block)
+	must "$scope is blocked" q revoke "${target[@]}" "${block[@]}"
 	check "the pod is still found" finds revoked-issuer 'Proxies refuse 1 pod of .*till'
 	check "but is not to be restarted" not is_restarted
 	must "that block is lifted" q revoke "${target[@]}" --lift
