@@ -27,7 +27,7 @@ must "an entry is logged while all clocks are a little ahead" wait_for 40 approv
 clock_step 0
 must "a request is written while the log's time stands still" wait_for 10 asks tied.pem "${restore[@]}"
 must "and the cluster is blocked" approved revoke --cluster west --block
-expect 1 "a block of the same date voids it" 'which was blocked (perhaps )?after.*run the original command again' as_bob sign tied.pem --yes
+expect 1 "a block of the same date voids it" 'which was blocked perhaps after.*run the original command again' as_bob sign tied.pem --yes
 clock_step 15
 must "the block is lifted" wait_for 40 approved revoke --cluster west --lift
 
