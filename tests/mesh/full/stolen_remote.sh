@@ -139,6 +139,9 @@ check "no call has failed since" no_call_failed
 
 types alice 'quorate status'
 check "status says healthy, and lists nothing" eval 'shows "^corp.example is healthy" && not shows owed || session_fails'
+types alice 'quorate doctor --kube-context remote'
+check "doctor names the thief's pod, which no kubelet has ended" shows 'refuse 1 pod of pod/loot-pod'
+must "it is deleted" kubectl --context remote --namespace shop delete pod loot-pod --force
 check "the file matches, so doctor finds nothing" wait_for 120 apply --dry-run
 check "the remote's workload reaches the primary" wait_for 60 eval 'tail -n 1 "$T/calls/pay" | grep " cart$"'
 check "the thief is still refused" not served loot
