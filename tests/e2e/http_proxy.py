@@ -77,7 +77,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "CONNECT":
             with TLS.wrap_socket(self.request, server_side=True) as client:
                 client.recv(65536)
-                client.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(page), page))
+                head = f"HTTP/1.1 200 OK\r\nContent-Length: {len(page)}\r\n\r\n"
+                client.sendall(head.encode() + page)
         else:
             self.read_body()
             self.wfile.write(b"<html>Sign in</html>")
